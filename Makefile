@@ -127,9 +127,10 @@ chart: ## Copy the manifests in deploy into the Helm chart
 	cp deploy/manager/roles-users.yaml deploy/manager/restarter.yaml manager/client/examples/
 
 docs: $(READY) ## Generate the reference pages in docs/reference
-	$(BIN)/python -c 'from pathlib import Path; from apis.reference import pages; \
+	$(BIN)/python -c 'from pathlib import Path; from copyhold.apis.reference import pages; \
 	  [Path("docs/reference/api", name).write_text(text, "utf-8") for name, text in pages().items()]'
-	$(BIN)/python -c 'from pathlib import Path; from manager.cli.reference import page; Path("docs/reference/cli.md").write_text(page(), "utf-8")'
+	$(BIN)/python -c 'from pathlib import Path; from copyhold.manager.cli.reference import page; \
+	  Path("docs/reference/cli.md").write_text(page(), "utf-8")'
 
 site: $(READY) ## Build the manual as a web site in the folder site; a broken link is an error
 	NO_MKDOCS_2_WARNING=1 $(BIN)/mkdocs build --strict $(ARGS)
@@ -145,7 +146,7 @@ dist: $(READY) ## Build the wheel, the sdist, the chart, the manifests, the JSON
 	for crd in deploy/crds/*.yaml; do cat "$$crd"; echo ---; done > "$$out/install.yaml"; \
 	"$(KUBECTL)" kustomize "$$work/manager" >> "$$out/install.yaml"; \
 	cp deploy/accounts-namespace.yaml "$$out"; \
-	$(BIN)/python -m manager.cli schemas "$$work/schemas" >/dev/null; \
+	$(BIN)/python -m copyhold schemas "$$work/schemas" >/dev/null; \
 	tar -czf "$$out/copyhold-schemas-$(VERSION).tar.gz" -C "$$work" schemas; \
 	(cd "$$out"; shasum -a 256 * > ../SHA256SUMS); \
 	mkdir -p "$(DIST)"; rm -f "$(DIST)"/copyhold-* "$(DIST)"/SHA256SUMS*; mv "$$out"/* "$$work/SHA256SUMS" "$(DIST)"; ls "$(DIST)"

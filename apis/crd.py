@@ -5,8 +5,8 @@ from copy import deepcopy
 from functools import cache
 from typing import Any
 
-from apis.kind_definition import UNOBSERVED, Column, Kind
-from apis.meta import Manifest, Model
+from copyhold.apis.kind_definition import UNOBSERVED, Column, Kind
+from copyhold.apis.meta import Manifest, Model
 
 type Schema = dict[str, Any]
 

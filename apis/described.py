@@ -13,7 +13,7 @@ from typing import Any
 from pydantic import GetJsonSchemaHandler
 from pydantic_core import CoreSchema
 
-from apis.meta import Model
+from copyhold.apis.meta import Model
 
 
 class Described(Model):

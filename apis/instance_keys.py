@@ -3,7 +3,7 @@
 Every parent must recognise them, even if Template Operator's APIs are disabled.
 """
 
-from apis.meta import GROUP
+from copyhold.apis.meta import GROUP
 
 V2 = "templates.v2.stakater.com"
 

@@ -5,9 +5,9 @@ from dataclasses import field
 from enum import StrEnum
 from typing import NamedTuple
 
-from apis.meta import Manifest, Ref
-from apis.selector import Selector
-from apis.values import value_class
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.selector import Selector
+from copyhold.apis.values import value_class
 
 
 class Family(StrEnum):

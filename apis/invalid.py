@@ -6,8 +6,8 @@ from typing import Any, get_args
 from pydantic import BaseModel, ValidationError
 from pydantic_core import ErrorDetails
 
-from apis.patterns import DESCRIPTIONS
-from apis.suggest import did_you_mean
+from copyhold.apis.patterns import DESCRIPTIONS
+from copyhold.apis.suggest import did_you_mean
 
 MAX_ERRORS = 10
 """Further errors are only counted, because the message must fit in a status condition."""

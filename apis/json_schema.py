@@ -1,8 +1,8 @@
 """Converts the CRD of a kind to a JSON Schema, for editors and kubeconform."""
 
-from apis.crd import crd
-from apis.kind_definition import Kind
-from apis.meta import Manifest
+from copyhold.apis.crd import crd
+from copyhold.apis.kind_definition import Kind
+from copyhold.apis.meta import Manifest
 
 _TEXT = {"type": "string"}
 _TEXTS = {"type": ["object", "null"], "additionalProperties": _TEXT}

@@ -6,14 +6,14 @@ from collections.abc import Mapping
 from functools import cache
 from typing import Any
 
-from apis.intent import Family, Intent
-from apis.kind_definition import UNOBSERVED
-from apis.kind_definition import Kind as Kind
-from apis.meta import Manifest, Ref
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.traits import Traits
-from apis.values import value_class
+from copyhold.apis.intent import Family, Intent
+from copyhold.apis.kind_definition import UNOBSERVED
+from copyhold.apis.kind_definition import Kind as Kind
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.traits import Traits
+from copyhold.apis.values import value_class
 
 
 @value_class
@@ -145,9 +145,9 @@ EVERY = frozenset(Family)
 
 @cache
 def _registered() -> tuple[Kind, ...]:
-    from apis import copyhold, optional_kinds  # at first use, because the models load slowly
+    from copyhold.apis import copyhold, optional_kinds  # at first use, because the models load slowly
 
-    modules = (importlib.import_module(each.name) for each in pkgutil.iter_modules(copyhold.__path__, "apis.copyhold."))
+    modules = (importlib.import_module(each.name) for each in pkgutil.iter_modules(copyhold.__path__, "copyhold.apis.copyhold."))
     found = [*(module.KIND for module in modules if hasattr(module, "KIND")), *optional_kinds.KINDS]
     return tuple(sorted(found, key=lambda kind: (kind.group, kind.plural)))
 

@@ -6,13 +6,13 @@ from typing import Any
 
 from pydantic import ValidationError
 
-from apis.intent import Family, Intent
-from apis.invalid import explain
-from apis.meta import FINALIZER, GROUP, Manifest, Model, Ref
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.traits import Traits, traits_of
-from apis.values import value_class
+from copyhold.apis.intent import Family, Intent
+from copyhold.apis.invalid import explain
+from copyhold.apis.meta import FINALIZER, GROUP, Manifest, Model, Ref
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.traits import Traits, traits_of
+from copyhold.apis.values import value_class
 
 # The fields that are not validated. Only the controller writes `status`, and it must not make a spec invalid.
 _NOT_SPECIFIED = frozenset({"apiVersion", "kind", "metadata", "status"})

@@ -5,7 +5,7 @@ from typing import Any, NamedTuple
 from pydantic import BaseModel, ConfigDict
 from pydantic.alias_generators import to_camel
 
-from apis.values import value_class
+from copyhold.apis.values import value_class
 
 Manifest = dict[str, Any]
 """A Kubernetes object as plain JSON."""

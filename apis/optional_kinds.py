@@ -9,12 +9,12 @@ from functools import cache
 from pkgutil import resolve_name
 from typing import Any
 
-from apis.instance_keys import OUTPUT_FINALIZER
-from apis.instance_keys import V2 as V2
-from apis.intent import Family
-from apis.kind_definition import Column, Kind
-from apis.meta import Manifest, Model, Ref, text_at
-from apis.values import value_class
+from copyhold.apis.instance_keys import OUTPUT_FINALIZER
+from copyhold.apis.instance_keys import V2 as V2
+from copyhold.apis.intent import Family
+from copyhold.apis.kind_definition import Column, Kind
+from copyhold.apis.meta import Manifest, Model, Ref, text_at
+from copyhold.apis.values import value_class
 
 V1 = "templates.stakater.com"
 LEGACY = "tenantoperator.stakater.com"
@@ -39,7 +39,7 @@ class OptionalKind(Kind):
 
 @cache
 def _load(path: str) -> Any:
-    return resolve_name(f"apis.stakater.{path}")
+    return resolve_name(f"copyhold.apis.stakater.{path}")
 
 
 def _function(path: str) -> Callable[..., Any]:

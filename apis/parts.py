@@ -6,7 +6,7 @@ A set of units may also contain parts.
 from collections.abc import Collection, Iterable
 from hashlib import blake2b
 
-from apis.meta import Key
+from copyhold.apis.meta import Key
 
 SEVERAL = "*"
 """Starts the item of a target that several items render, or an item and a group without `forEach`."""

@@ -20,8 +20,8 @@ Messages name the object, the field and the fix. They never include the content 
 from collections.abc import Mapping
 from typing import NamedTuple, Self
 
-from apis.advice import plain_text, remedy_of, with_remedy
-from apis.reasons import Reason
+from copyhold.apis.advice import plain_text, remedy_of, with_remedy
+from copyhold.apis.reasons import Reason
 
 
 class Problem(Exception):

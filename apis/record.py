@@ -3,12 +3,12 @@
 from dataclasses import field, replace
 from typing import NamedTuple
 
-from apis import parts
-from apis.intent import Deletion, Policy
-from apis.meta import Key, Ref
-from apis.reasons import Reason
-from apis.seen import Seen
-from apis.values import value_class
+from copyhold.apis import parts
+from copyhold.apis.intent import Deletion, Policy
+from copyhold.apis.meta import Key, Ref
+from copyhold.apis.reasons import Reason
+from copyhold.apis.seen import Seen
+from copyhold.apis.values import value_class
 
 SHARED = "*"
 """The unit of a target that several units render. Only a reconcile of all of them shows whether it is still desired."""

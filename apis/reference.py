@@ -4,10 +4,10 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby
 
-from apis.crd import Schema, flatten, json_schema
-from apis.intent import Family
-from apis.kind import EVERY, Kind, kinds
-from apis.reference_examples import EXAMPLES
+from copyhold.apis.crd import Schema, flatten, json_schema
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import EVERY, Kind, kinds
+from copyhold.apis.reference_examples import EXAMPLES
 
 _HEADER = ("| Field | Type | Default | Description |", "| --- | --- | --- | --- |")
 _TERMS = """\

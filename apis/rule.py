@@ -6,8 +6,8 @@ from typing import Any, ClassVar, Self
 from pydantic import GetJsonSchemaHandler, ValidationError, model_validator
 from pydantic_core import CoreSchema, InitErrorDetails, PydanticCustomError, PydanticUndefined
 
-from apis.described import Described
-from apis.values import value_class
+from copyhold.apis.described import Described
+from copyhold.apis.values import value_class
 
 
 @value_class

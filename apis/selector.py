@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 
-from apis.values import value_class
+from copyhold.apis.values import value_class
 
 
 @value_class

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass, replace
 
-from apis.instance_keys import INSTANCE_UID
+from copyhold.apis.instance_keys import INSTANCE_UID
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -18,9 +18,9 @@ class Traits:
     hands_over: bool = True  # it keeps an unwanted target for another parent that renders it
     finalizes_targets: bool = False  # its targets have its finalizer; an annotation keeps one, and no other finalizer is awaited
     uid_label: str = ""  # a label with its UID, on the targets that another controller has applied for it
-    plan_hooks: str = "policy.plan.hooks:PlanHooks"  # the class with its own rules
-    target_hooks: str = "manager.reconcile.target_hooks:TargetHooks"  # the class with its own reads and writes of targets
-    exception_hooks: str = "policy.permits.exceptions.parent:ParentSide"  # the class with its part in an exception
+    plan_hooks: str = "copyhold.policy.plan.hooks:PlanHooks"  # the class with its own rules
+    target_hooks: str = "copyhold.manager.reconcile.target_hooks:TargetHooks"  # the class with its own reads and writes
+    exception_hooks: str = "copyhold.policy.permits.exceptions.parent:ParentSide"  # the class with its part in an exception
 
     @property
     def is_resource(self) -> bool:
@@ -28,7 +28,7 @@ class Traits:
         return self.has_groups and self.in_controller
 
 
-_NO_EXCEPTIONS = "policy.plan.exception_hooks:ExceptionHooks"
+_NO_EXCEPTIONS = "copyhold.policy.plan.exception_hooks:ExceptionHooks"
 
 RESOURCE = Traits()
 PERMIT = Traits(
@@ -37,18 +37,18 @@ PERMIT = Traits(
     has_groups=False,
     all_or_nothing=True,
     hands_over=False,
-    plan_hooks="policy.permits.plan_hooks:PermitHooks",
-    target_hooks="manager.permits.targets.target_hooks:PermitTargets",
-    exception_hooks="policy.permits.exceptions.permit:PermitSide",
+    plan_hooks="copyhold.policy.permits.plan_hooks:PermitHooks",
+    target_hooks="copyhold.manager.permits.targets.target_hooks:PermitTargets",
+    exception_hooks="copyhold.policy.permits.exceptions.permit:PermitSide",
 )
 LIBRARY_OWNER = Traits(
-    in_controller=False, hands_over=False, plan_hooks="policy.library_hooks:LibraryHooks", exception_hooks=_NO_EXCEPTIONS
+    in_controller=False, hands_over=False, plan_hooks="copyhold.policy.library_hooks:LibraryHooks", exception_hooks=_NO_EXCEPTIONS
 )
 V1_INSTANCE = Traits(
     native_status=False,
     has_groups=False,
-    plan_hooks="policy.stakater.plan_hooks:InstanceHooks",
-    target_hooks="manager.stakater.target_hooks:InstanceTargets",
+    plan_hooks="copyhold.policy.stakater.plan_hooks:InstanceHooks",
+    target_hooks="copyhold.manager.stakater.target_hooks:InstanceTargets",
     exception_hooks=_NO_EXCEPTIONS,
 )
 V2_INSTANCE = replace(V1_INSTANCE, all_or_nothing=True, finalizes_targets=True, uid_label=INSTANCE_UID)

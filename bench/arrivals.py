@@ -4,10 +4,10 @@ import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
 from contextlib import asynccontextmanager, suppress
 
-from apis.meta import Manifest
 from bench.stand import Stand
-from manager.kube.interfaces import Resource
-from manager.transport.connections import Interrupted
+from copyhold.apis.meta import Manifest
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.transport.connections import Interrupted
 
 TIMEOUT = 1800
 

@@ -6,11 +6,11 @@ from time import perf_counter
 
 import orjson
 
-from apis.intent import Policy
-from apis.meta import FINALIZER, Manifest, Ref
 from bench.stand import CONFIG_MAPS, RUNNER, Stand, concurrently, manifest_of
-from manager.kube.interfaces import Actor, Resource
-from policy.ssa.payload import Desired, payload
+from copyhold.apis.intent import Policy
+from copyhold.apis.meta import FINALIZER, Manifest, Ref
+from copyhold.manager.kube.interfaces import Actor, Resource
+from copyhold.policy.ssa.payload import Desired, payload
 
 PARENT = "00000000-0000-4000-8000-000000000001"
 ACTOR = Actor(RUNNER, PARENT)

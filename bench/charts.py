@@ -6,7 +6,6 @@ from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from apis.meta import Manifest
 from bench.arrivals import watching
 from bench.run import Note, Run, prepared
 from bench.shapes import Shape
@@ -14,6 +13,7 @@ from bench.slices import Lane
 from bench.stand import CONFIG_MAPS, Process, concurrently, manifest_of
 from bench.templates import GROUP, OPTIONS, install_family
 from bench.versions import Version
+from copyhold.apis.meta import Manifest
 from tests.helm.assets import find as find_helm
 from tests.support.charts import Repository, chart, served
 

@@ -5,7 +5,6 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 from time import perf_counter
 
-from apis.meta import Manifest
 from bench.arrivals import watching
 from bench.baseline import BareLoop
 from bench.fanout import MEMORY
@@ -18,6 +17,7 @@ from bench.slices import Lane
 from bench.stand import CONFIG_MAPS, NAMESPACES, RUNNER, Process, concurrently, manifest_of
 from bench.templates import OPTIONS, install_family
 from bench.versions import Version
+from copyhold.apis.meta import Manifest
 from tests.helm.assets import find as find_helm
 from tests.support.charts import Repository, chart, served
 

@@ -6,15 +6,15 @@ from time import perf_counter
 
 import httpx
 
-from apis.copyhold.globaltenantresource import KIND
-from apis.kind import Parent
 from bench.report import Say
 from bench.scale import SAMPLES
 from bench.shapes import Shape, until_ready
 from bench.stand import PARENTS, Stand
-from manager.client.web.server import serving
-from manager.client.web.viewer import Viewer
-from manager.reconcile.storage.inventory import Inventory
+from copyhold.apis.copyhold.globaltenantresource import KIND
+from copyhold.apis.kind import Parent
+from copyhold.manager.client.web.server import serving
+from copyhold.manager.client.web.viewer import Viewer
+from copyhold.manager.reconcile.storage.inventory import Inventory
 from tests.support.console import root_of
 from tests.support.controller import endpoint
 

@@ -13,7 +13,7 @@ from time import process_time
 from types import ModuleType
 from typing import Any
 
-from policy import cel
+from copyhold.policy import cel
 
 ROUNDS = 5
 SECONDS = 0.1

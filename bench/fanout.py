@@ -1,12 +1,12 @@
 """Measures the fan-out: the time and the resources that new parents need to become Ready."""
 
-from apis.meta import Manifest
 from bench.baseline import PARENT, BareLoop, body, replay
 from bench.run import RATE, Note, Run, prepared, requests
 from bench.shapes import Shape
 from bench.slices import Lane
 from bench.stand import CONFIG_MAPS, target
 from bench.versions import WORKING_TREE, Version
+from copyhold.apis.meta import Manifest
 
 MEMORY = "peak memory with workers, MB"
 REPLAY = "The same writes for small parents, without a controller and without Events"

@@ -5,9 +5,9 @@ from datetime import UTC, datetime
 from time import process_time
 from typing import Any
 
-from manager.render import gotexts
-from manager.render.gotemplate.bounds import ExecutionBudget
-from manager.render.wire import WorkerLimits
+from copyhold.manager.render import gotexts
+from copyhold.manager.render.gotemplate.bounds import ExecutionBudget
+from copyhold.manager.render.wire import WorkerLimits
 
 TENANTS, NAMESPACES = 300, 3000
 

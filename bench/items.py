@@ -5,9 +5,9 @@ from collections.abc import Callable
 from statistics import median
 from time import perf_counter
 
-from apis.meta import Manifest, text_at
 from bench.stand import CONFIG_MAPS, PARENTS, RUNNER, Process, Stand, concurrently, manifest_of
-from policy.kube.conditions import ready_of
+from copyhold.apis.meta import Manifest, text_at
+from copyhold.policy.kube.conditions import ready_of
 
 SIZES = (500, 5000)
 CHANGES = 30

@@ -5,12 +5,12 @@ import random
 from dataclasses import dataclass
 from functools import cache
 
-from apis.meta import Manifest
 from bench.second_day import SECRETS, copying, pull_secret
 from bench.shapes import API, RBAC, Shape
 from bench.stand import CONFIG_MAPS, RUNNER, manifest_of
 from bench.templates import GROUP
-from manager.kube.interfaces import Resource
+from copyhold.apis.meta import Manifest
+from copyhold.manager.kube.interfaces import Resource
 
 BUNDLE_BYTES = 250_000
 BUNDLE_LABEL = {"example.com/ca-bundle": "true"}

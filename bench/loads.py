@@ -6,9 +6,9 @@ import os
 from collections.abc import Awaitable, Callable
 from contextlib import AsyncExitStack
 
-from apis.meta import Manifest
 from bench.shapes import API
 from bench.stand import RUNNER, Stand, concurrently, manifest_of
+from copyhold.apis.meta import Manifest
 
 SPACES = [f"bench-{number:03}" for number in range(21)]
 """The namespaces of the careless tenant."""

@@ -7,13 +7,13 @@ from functools import partial
 from statistics import median
 from time import perf_counter
 
-from apis.meta import TENANT_LABEL, Manifest
 from bench.loads import LOADS, SPACES, tenant_resource
 from bench.permits import ALICE, BINDINGS, PERMITS, retry
 from bench.report import Say
 from bench.shapes import API, RBAC, tenant
 from bench.stand import CONFIG_MAPS, NAMESPACES, RUNNER, Process, Stand, concurrently, manifest_of
-from manager.kube.interfaces import Resource
+from copyhold.apis.meta import TENANT_LABEL, Manifest
+from copyhold.manager.kube.interfaces import Resource
 from tests.realserver.assets import find
 from tests.realserver.server import RealServer
 from tests.support.embedded import EmbeddedServer

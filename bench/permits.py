@@ -12,11 +12,11 @@ from contextlib import AsyncExitStack, asynccontextmanager
 from datetime import UTC, datetime, timedelta
 from time import perf_counter
 
-from apis.meta import Manifest
-from apis.problems import Problem
 from bench.stand import Process, Stand
-from manager.kube.interfaces import Resource
-from policy.kube.timestamps import format_time, parse_time
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Problem
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.policy.kube.timestamps import format_time, parse_time
 
 PERMITS = Resource("copyhold.dev", "v1alpha1", "ResourcePermit", "resourcepermits", namespaced=True)
 TEMPLATES = Resource("copyhold.dev", "v1alpha1", "ResourcePermitTemplate", "resourcepermittemplates", namespaced=True)

@@ -4,7 +4,6 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 from pathlib import Path
 
-from apis.meta import TENANT_LABEL
 from bench.baseline import BareLoop
 from bench.fanout import MEMORY
 from bench.run import Note, Run, prepared
@@ -13,6 +12,7 @@ from bench.shapes import Shape
 from bench.slices import Lane
 from bench.stand import RUNNER, Process
 from bench.versions import Version
+from copyhold.apis.meta import TENANT_LABEL
 
 COLUMN = "kubernetes-replicator"
 

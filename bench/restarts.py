@@ -5,8 +5,6 @@ from functools import partial
 
 import yaml
 
-from apis.intent import Identity
-from apis.meta import RESTART, RESTART_MANAGER, Key, Manifest
 from bench.arrivals import watching
 from bench.baseline import PARENT, BareLoop
 from bench.run import Note, Run, prepared, requests
@@ -15,9 +13,11 @@ from bench.shapes import Shape
 from bench.slices import Lane
 from bench.stand import RUNNER, Process, concurrently, manifest_of
 from bench.versions import Version
-from manager.kube.interfaces import Actor
-from manager.reconcile.applying.restarts import WORKLOADS
-from policy.restart.workloads import RESTARTER, SELECTOR, restart_patch
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import RESTART, RESTART_MANAGER, Key, Manifest
+from copyhold.manager.kube.interfaces import Actor
+from copyhold.manager.reconcile.applying.restarts import WORKLOADS
+from copyhold.policy.restart.workloads import RESTARTER, SELECTOR, restart_patch
 from tests.support.controller_rbac import NAMESPACE
 
 SECRET = "registry"

@@ -5,13 +5,13 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
 from contextlib import asynccontextmanager
 from functools import partial
 
-from apis.meta import Manifest
 from bench.baseline import BareLoop, rendered
 from bench.meter import Cost, Meter
 from bench.shapes import Shape, is_ready, until_ready
 from bench.slices import Lane
 from bench.stand import CONFIG_MAPS, WIDTH, Process, Stand, concurrently, manifest_of, target
 from bench.versions import Version
+from copyhold.apis.meta import Manifest
 from tests.realserver.assets import find
 from tests.realserver.server import RealServer
 

@@ -11,14 +11,14 @@ from time import perf_counter
 
 import orjson
 
-from apis.meta import Manifest
 from bench.arrivals import watching
 from bench.baseline import BareLoop, rendered
 from bench.meter import Cost
 from bench.run import RATE, Note, Run, requests
 from bench.shapes import API, Shape
 from bench.stand import CONFIG_MAPS, PARENTS, RUNNER, Process, manifest_of, target
-from manager.kube.interfaces import Resource
+from copyhold.apis.meta import Manifest
+from copyhold.manager.kube.interfaces import Resource
 
 SECRETS = Resource("", "v1", "Secret", "secrets", namespaced=True)
 

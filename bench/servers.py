@@ -9,9 +9,9 @@ from time import perf_counter
 import orjson
 
 from bench.stand import CONFIG_MAPS, NAMESPACES, resident
-from manager.kube.client import ApiCluster
-from manager.transport.client import Client
-from manager.transport.connections import BUSY_RATE
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.connections import BUSY_RATE
 from tests.realserver.access import Access
 from tests.support.controller import endpoint
 

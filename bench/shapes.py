@@ -3,8 +3,8 @@
 import asyncio
 from dataclasses import dataclass
 
-from apis.meta import TENANT_LABEL, Manifest
 from bench.stand import RUNNER, Stand, concurrently, manifest_of, target
+from copyhold.apis.meta import TENANT_LABEL, Manifest
 
 API = "copyhold.dev/v1alpha1"
 RBAC = "rbac.authorization.k8s.io"

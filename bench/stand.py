@@ -3,7 +3,6 @@
 import asyncio
 import os
 import re
-import sys
 import urllib.request
 from collections import Counter
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
@@ -17,18 +16,19 @@ from typing import Any
 import orjson
 import yaml
 
-from apis.intent import Family, Identity
-from apis.kind import NATIVE, kinds
-from apis.problems import Problem
 from bench.counters import series
 from bench.versions import ROOT
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Resource
-from manager.transport.client import Client
-from manager.transport.connections import Connection
-from manager.transport.endpoint import Response
+from copyhold.apis.intent import Family, Identity
+from copyhold.apis.kind import NATIVE, kinds
+from copyhold.apis.problems import Problem
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.connections import Connection
+from copyhold.manager.transport.endpoint import Response
 from tests.realserver.access import Access
 from tests.realserver.server import free_ports
+from tests.support.checkouts import copyhold_in
 from tests.support.controller import endpoint
 from tests.support.controller_rbac import ACCOUNT, NAMESPACE, unlimited_base
 from tests.support.tether import tethered
@@ -215,7 +215,7 @@ class Stand:
         """Start a controller with these extra `copyhold run` options, and wait until it is ready. The caller may kill it."""
 
         def command(kubeconfig: Path, address: str) -> list[str]:
-            return [sys.executable, "-m", "manager.cli", "run", "--kubeconfig", str(kubeconfig), "--listen", address, *options]
+            return [*copyhold_in(self.tree), "run", "--kubeconfig", str(kubeconfig), "--listen", address, *options]
 
         return self.running("the controller", Identity(NAMESPACE, ACCOUNT), command)
 

@@ -41,7 +41,7 @@ async def measure(stand: Stand, say: Say) -> None:
 def _sample(stand: Stand, folder: Path) -> Iterator[tuple[str, float]]:
     kubeconfig = stand.access.kubeconfig(folder / "kubeconfig")
     kubectl = [stand.access.kubectl, "get", "tenantresources,globaltenantresources", "-A", "--cache-dir", folder / "cache"]
-    status = [sys.executable, "-m", "manager.cli", "status"]
+    status = [sys.executable, "-m", "copyhold", "status"]
     for name, command in {TABLE: kubectl, OBJECTS: [*kubectl, "-o", "json"], "copyhold status": status}.items():
         started = perf_counter()
         run([*command, "--kubeconfig", kubeconfig], capture_output=True, check=True)

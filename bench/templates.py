@@ -13,13 +13,13 @@ from typing import Any
 
 import yaml
 
-from apis.crd import crd
-from apis.intent import Family
-from apis.kind import kinds
-from apis.meta import Manifest
 from bench.baseline import plain
 from bench.stand import CONFIG_MAPS, NAMESPACES, RUNNER, Process, Stand, target
-from manager.kube.interfaces import Resource
+from copyhold.apis.crd import crd
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import kinds
+from copyhold.apis.meta import Manifest
+from copyhold.manager.kube.interfaces import Resource
 
 SIZE = 300
 """The number of namespaces."""

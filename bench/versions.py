@@ -43,7 +43,7 @@ def exported(commits: Sequence[str]) -> Iterator[list[Version]]:
         names = dict.fromkeys([WORKING_TREE, *commits])
         versions = [Version(name, Path(temporary, str(number)).resolve()) for number, name in enumerate(names)]
         for folder in FOLDERS:
-            shutil.copytree(ROOT / folder, versions[0].tree / folder, ignore=shutil.ignore_patterns("__pycache__"))
+            shutil.copytree(ROOT / folder, versions[0].tree / folder, ignore=shutil.ignore_patterns("__pycache__"), symlinks=True)
         for version in versions[1:]:
             _export(version)
         subprocess.run([sys.executable, "-m", "compileall", "-q", "-j0", temporary], check=True)

@@ -3,7 +3,7 @@
     with copyhold.connect() as manager:  # or `async with`, and `await`
         result = manager.reconcile(owner, [copyhold.Group("config", targets=[configmap])])
 
-This module and `copyhold.testing` are the public API. The packages `apis`, `policy` and `manager` are internal.
+This module and `copyhold.testing` are the public API. The subpackages `apis`, `policy` and `manager` are internal.
 """
 
 TYPE_CHECKING = False  # not imported from `typing`: `python -m copyhold` runs this file with the current folder on the path
@@ -28,7 +28,7 @@ __all__ = [
 ]
 
 if TYPE_CHECKING:
-    from manager.api import (
+    from copyhold.manager.api import (
         BlockingManager,
         Change,
         ConfigError,
@@ -55,10 +55,7 @@ else:
             return _version()
         if name not in __all__:
             raise AttributeError(f"module 'copyhold' has no attribute {name!r}")
-        from copyhold._collisions import check_collisions
-
-        check_collisions()
-        from manager import api
+        from copyhold.manager import api
 
         return getattr(api, name)
 

@@ -18,8 +18,8 @@ def kubectl_copyhold() -> None:
 
 def _run(name: str) -> None:
     _prepare_imports()
-    from manager.cli import commands
-    from manager.cli.collector import tune_collector
+    from copyhold.manager.cli import commands
+    from copyhold.manager.cli.collector import tune_collector
 
     tune_collector()
     commands.main(prog_name=name)
@@ -28,27 +28,21 @@ def _run(name: str) -> None:
 def kubectl_permit() -> None:
     """The program `kubectl-permit`."""
     _prepare_imports()
-    from manager.cli.collector import tune_collector
-    from manager.cli.permit.main import kubectl
+    from copyhold.manager.cli.collector import tune_collector
+    from copyhold.manager.cli.permit.main import kubectl
 
     tune_collector()
     kubectl()
 
 
 def _prepare_imports() -> None:
-    """Remove the current folder from the path, unless it is part of the installation. Exit if a module still collides.
+    """Remove the current folder from the path, unless it is part of the installation.
 
     `python -m` and `PYTHONPATH=.` add that folder. The workers get their path from this process, so they ignore it too.
     """
     installation = [os.path.dirname(os.path.dirname(__file__)), os.path.dirname(os.__file__), *site.getsitepackages()]
     if not any(map(_is_current, installation)):
         sys.path[:] = [entry for entry in sys.path if not _is_current(entry)]
-    from copyhold._collisions import check_collisions
-
-    try:
-        check_collisions()
-    except ImportError as error:
-        sys.exit(f"copyhold: {error}")
 
 
 def _is_current(folder: str) -> bool:

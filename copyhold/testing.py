@@ -7,8 +7,6 @@ from importlib.util import find_spec
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from copyhold._collisions import check_collisions
-
 __all__ = ["Cluster", "cluster"]
 
 
@@ -30,7 +28,7 @@ class _Server:
 
     def __enter__(self) -> Cluster:
         # pytest imports this module at every start, so the other packages are imported only when they are needed.
-        from manager.library.threads import LoopThread
+        from copyhold.manager.library.threads import LoopThread
 
         self._thread = LoopThread()
         self._running = AsyncExitStack()
@@ -50,11 +48,11 @@ class _Server:
         self.__exit__()
 
     async def _start(self) -> Cluster:
-        from manager.app.connect import endpoint
-        from manager.client.install.installer import install
-        from manager.embedded.cluster import Embedded
-        from manager.kube.client import ApiCluster
-        from manager.transport.client import Client
+        from copyhold.manager.app.connect import endpoint
+        from copyhold.manager.client.install.installer import install
+        from copyhold.manager.embedded.cluster import Embedded
+        from copyhold.manager.kube.client import ApiCluster
+        from copyhold.manager.transport.client import Client
 
         folder = self._running.enter_context(TemporaryDirectory(prefix="copyhold-"))
         server = await self._running.enter_async_context(Embedded())
@@ -72,7 +70,6 @@ def cluster(*, install: bool = False) -> _Server:
 
     With `install`, it has Copyhold's CRDs and admission policies, which `Policy.protect` and large inventories need.
     """
-    check_collisions()
     return _Server(install=install)
 
 

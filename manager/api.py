@@ -3,21 +3,21 @@
 from collections.abc import Iterable
 from dataclasses import replace
 
-from apis.problems import Stale
-from manager.kube.client import ApiCluster
-from manager.library.arguments import check_condition_type, identity_of
-from manager.library.call import Call, Report
-from manager.library.connection import ConfigSource, endpoint_of
-from manager.library.errors import ConfigError, Error, Forbidden, InvalidInput, InvalidOwner, Unavailable, translated
-from manager.library.groups import Group, Policy
-from manager.library.iterators import listed
-from manager.library.objects import KubernetesObject, given_owner
-from manager.library.protection import IMPERSONATES
-from manager.library.results import Change, Item, Result, changes_of, result_of
-from manager.library.threads import CLOSED, LoopThread, check_may_block, turn
-from manager.render.coercion import Schemas
-from manager.transport.client import Client
-from manager.transport.endpoint import As
+from copyhold.apis.problems import Stale
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.library.arguments import check_condition_type, identity_of
+from copyhold.manager.library.call import Call, Report
+from copyhold.manager.library.connection import ConfigSource, endpoint_of
+from copyhold.manager.library.errors import ConfigError, Error, Forbidden, InvalidInput, InvalidOwner, Unavailable, translated
+from copyhold.manager.library.groups import Group, Policy
+from copyhold.manager.library.iterators import listed
+from copyhold.manager.library.objects import KubernetesObject, given_owner
+from copyhold.manager.library.protection import IMPERSONATES
+from copyhold.manager.library.results import Change, Item, Result, changes_of, result_of
+from copyhold.manager.library.threads import CLOSED, LoopThread, check_may_block, turn
+from copyhold.manager.render.coercion import Schemas
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.endpoint import As
 
 __all__ = [
     "BlockingManager",

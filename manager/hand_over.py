@@ -1,14 +1,14 @@
 """Reads the Capsule replication that a parent names in the annotation `copyhold.dev/succeeds`."""
 
-from apis import capsule
-from apis.kind import Parent
-from apis.meta import SUCCEEDS
-from apis.problems import Gone, Invalid
-from apis.reasons import Reason
-from manager.kube.interfaces import ClusterReader, Resource
-from manager.reconcile.target_hooks import TargetHooks
-from policy.capsule.replications import listed_targets, manager_prefix
-from policy.ssa.predecessor import Predecessor
+from copyhold.apis import capsule
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import SUCCEEDS
+from copyhold.apis.problems import Gone, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.interfaces import ClusterReader, Resource
+from copyhold.manager.reconcile.target_hooks import TargetHooks
+from copyhold.policy.capsule.replications import listed_targets, manager_prefix
+from copyhold.policy.ssa.predecessor import Predecessor
 
 
 class HandOverTargets(TargetHooks):

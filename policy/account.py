@@ -4,13 +4,13 @@ import json
 from collections.abc import Collection, Mapping
 from dataclasses import field, replace
 
-from apis.advice import advised
-from apis.intent import Family, Identity, Intent
-from apis.kind import Parent
-from apis.meta import ACCOUNTS_NAMESPACE, GROUP, text_at
-from apis.problems import Blocked
-from apis.reasons import Reason
-from apis.values import value_class
+from copyhold.apis.advice import advised
+from copyhold.apis.intent import Family, Identity, Intent
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE, GROUP, text_at
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
 
 AUTHENTICATED = "system:authenticated"
 

@@ -2,11 +2,11 @@
 
 from collections.abc import Mapping
 
-from apis import capsule
-from apis.intent import Identity
-from apis.meta import ACCOUNTS_LABEL, ACCOUNTS_NAMESPACE, TENANT_LABEL, Manifest, Ref
-from apis.problems import Blocked, Invalid
-from apis.reasons import Reason
+from copyhold.apis import capsule
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import ACCOUNTS_LABEL, ACCOUNTS_NAMESPACE, TENANT_LABEL, Manifest, Ref
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.apis.reasons import Reason
 
 TENANT_LABELS = (TENANT_LABEL, capsule.TENANT_LABEL)
 

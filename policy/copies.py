@@ -9,12 +9,12 @@ from fnmatch import fnmatchcase, translate
 from functools import cache
 from typing import Any
 
-from apis import capsule
-from apis.meta import GROUP, Manifest
-from apis.values import value_class
-from policy.kube.cluster_objects import IN_EVERY_NAMESPACE
-from policy.ssa.ownership import DATA_FIELDS
-from policy.ssa.paths import parse
+from copyhold.apis import capsule
+from copyhold.apis.meta import GROUP, Manifest
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.cluster_objects import IN_EVERY_NAMESPACE
+from copyhold.policy.ssa.ownership import DATA_FIELDS
+from copyhold.policy.ssa.paths import parse
 
 
 @value_class

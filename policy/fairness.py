@@ -1,7 +1,7 @@
 """Decides how tenants share workers and connections."""
 
-from apis.kind import Parent
-from policy.tenancy import Tenancy
+from copyhold.apis.kind import Parent
+from copyhold.policy.tenancy import Tenancy
 
 SHARE = 3
 """A tenant may have this many slots for each free one. Alone, it gets three quarters of all slots."""

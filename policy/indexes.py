@@ -3,7 +3,7 @@
 from collections.abc import Hashable, Iterable, Mapping, MutableMapping, Set
 from typing import TYPE_CHECKING
 
-from apis.selector import Requirement, Selector
+from copyhold.apis.selector import Requirement, Selector
 
 Label = tuple[str, ...]
 """A label as (key, value), any value of a key as (key,), or any labels at all as ()."""

@@ -1,12 +1,12 @@
 """The rules of ownership that differ for an owner of the Python library."""
 
-from apis.meta import Manifest
-from apis.reasons import Reason
-from policy.plan.decision import Decision, Item, Owner, Verb
-from policy.plan.hooks import PlanHooks
-from policy.plan.ownership.provenance import is_managed, was_created
-from policy.plan.rules import TAKING, join_metadata
-from policy.ssa.ownership import Live
+from copyhold.apis.meta import Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.decision import Decision, Item, Owner, Verb
+from copyhold.policy.plan.hooks import PlanHooks
+from copyhold.policy.plan.ownership.provenance import is_managed, was_created
+from copyhold.policy.plan.rules import TAKING, join_metadata
+from copyhold.policy.ssa.ownership import Live
 
 
 class LibraryHooks(PlanHooks):

@@ -9,7 +9,7 @@ process of each type does not fit.
 
 from dataclasses import replace
 
-from apis.values import value_class
+from copyhold.apis.values import value_class
 
 MIB = 1 << 20
 

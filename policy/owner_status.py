@@ -12,11 +12,11 @@
 from collections.abc import Mapping
 from typing import Any
 
-from apis.meta import Manifest, Ref
-from apis.record import Record
-from policy.inventory.items import status_items
-from policy.inventory.values import REASONS
-from policy.upgrade.library_owners import presumed_writer
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.record import Record
+from copyhold.policy.inventory.items import status_items
+from copyhold.policy.inventory.values import REASONS
+from copyhold.policy.upgrade.library_owners import presumed_writer
 
 ITEMS, INDEX, READY = "processedItems", "targetRecords", "Ready"
 _NAMES = {ITEMS: ITEMS, INDEX: "records"}

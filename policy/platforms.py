@@ -5,7 +5,7 @@ from fnmatch import fnmatchcase
 
 from pydantic import ConfigDict
 
-from apis.meta import Model
+from copyhold.apis.meta import Model
 
 
 class Preset(Model):

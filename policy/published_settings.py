@@ -9,17 +9,17 @@ from typing import Annotated, Any
 
 from pydantic import AfterValidator, ConfigDict, Field, ValidationError
 
-from apis.copyhold.globaltenantresource import KIND as GLOBAL
-from apis.copyhold.resourcepermit import KIND as PERMIT
-from apis.copyhold.tenantresource import KIND as LOCAL
-from apis.intent import Family, Identity
-from apis.kind import EVERY, NATIVE, Kind, parents
-from apis.meta import Model
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.values import value_class
-from policy.platforms import NO_PRESET, Preset
-from policy.tenancy import TenantSource
+from copyhold.apis.copyhold.globaltenantresource import KIND as GLOBAL
+from copyhold.apis.copyhold.resourcepermit import KIND as PERMIT
+from copyhold.apis.copyhold.tenantresource import KIND as LOCAL
+from copyhold.apis.intent import Family, Identity
+from copyhold.apis.kind import EVERY, NATIVE, Kind, parents
+from copyhold.apis.meta import Model
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.policy.platforms import NO_PRESET, Preset
+from copyhold.policy.tenancy import TenantSource
 
 
 def _valid_account(account: Identity) -> Identity:

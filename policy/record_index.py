@@ -3,10 +3,10 @@
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Set
 from typing import NamedTuple
 
-from apis.meta import Key
-from apis.reasons import KEPT, Reason
-from apis.record import Record
-from policy.indexes import Tracked
+from copyhold.apis.meta import Key
+from copyhold.apis.reasons import KEPT, Reason
+from copyhold.apis.record import Record
+from copyhold.policy.indexes import Tracked
 
 UNJUDGED_NOTE = "counts as healthy, because its status reports no health that Copyhold knows: set policy.readyExpr"
 """The message of a target whose health `policy.wait` cannot determine. It is short, so the inventory never truncates it."""

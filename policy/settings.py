@@ -4,14 +4,14 @@ from collections.abc import Mapping
 from dataclasses import field, fields, replace
 from typing import Any
 
-from apis.intent import Family, Identity
-from apis.kind import EVERY, NATIVE, Kind
-from apis.values import value_class
-from policy.account import Accounts, by_family
-from policy.chart_addresses import Network
-from policy.defaults import ACCOUNT_GRACE, MAX_TENANT_TARGETS, PERMIT_KEEP_FOR, TEMPLATE_STEPS, WIDTH, WORKERS
-from policy.platforms import UNSET, Preset
-from policy.tenancy import TenantSource
+from copyhold.apis.intent import Family, Identity
+from copyhold.apis.kind import EVERY, NATIVE, Kind
+from copyhold.apis.values import value_class
+from copyhold.policy.account import Accounts, by_family
+from copyhold.policy.chart_addresses import Network
+from copyhold.policy.defaults import ACCOUNT_GRACE, MAX_TENANT_TARGETS, PERMIT_KEEP_FOR, TEMPLATE_STEPS, WIDTH, WORKERS
+from copyhold.policy.platforms import UNSET, Preset
+from copyhold.policy.tenancy import TenantSource
 
 
 @value_class

@@ -8,9 +8,9 @@ import re
 from collections.abc import Mapping
 from dataclasses import field
 
-from apis.problems import Blocked
-from apis.reasons import Reason
-from apis.values import value_class
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
 
 TENANT_LABEL = "stakater.com/tenant"
 """The label of a namespace that names its tenant."""

@@ -7,17 +7,17 @@ from enum import StrEnum
 from fnmatch import fnmatchcase
 from itertools import chain
 
-from apis import capsule
-from apis.advice import advised
-from apis.intent import Family, Group, Intent, ScopeKind
-from apis.meta import ACCOUNTS_NAMESPACE, TENANT_LABEL, Manifest
-from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Unavailable
-from apis.reasons import Reason
-from apis.record import SHARED
-from apis.selector import Selector
-from apis.values import value_class
-from policy.accounts_namespace import is_accounts_namespace, is_taken
-from policy.platforms import matches_any
+from copyhold.apis import capsule
+from copyhold.apis.advice import advised
+from copyhold.apis.intent import Family, Group, Intent, ScopeKind
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE, TENANT_LABEL, Manifest
+from copyhold.apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED
+from copyhold.apis.selector import Selector
+from copyhold.apis.values import value_class
+from copyhold.policy.accounts_namespace import is_accounts_namespace, is_taken
+from copyhold.policy.platforms import matches_any
 
 NAME_LABEL = "kubernetes.io/metadata.name"
 

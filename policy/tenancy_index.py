@@ -3,15 +3,15 @@
 from bisect import bisect_left, insort
 from collections.abc import Iterable
 
-from apis import capsule
-from apis.copyhold.tenant import namespaces as selector_of
-from apis.meta import Manifest
-from apis.problems import Invalid
-from apis.selector import Selector
-from policy.accounts_namespace import is_accounts_namespace
-from policy.indexes import Index, Label, label_terms, selector_terms
-from policy.platforms import matches_any
-from policy.tenancy import SYSTEM_PREFIX, Tenancy, TenantSource, age, is_owned_by, labels_of, selects_tenant, terminating
+from copyhold.apis import capsule
+from copyhold.apis.copyhold.tenant import namespaces as selector_of
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid
+from copyhold.apis.selector import Selector
+from copyhold.policy.accounts_namespace import is_accounts_namespace
+from copyhold.policy.indexes import Index, Label, label_terms, selector_terms
+from copyhold.policy.platforms import matches_any
+from copyhold.policy.tenancy import SYSTEM_PREFIX, Tenancy, TenantSource, age, is_owned_by, labels_of, selects_tenant, terminating
 
 
 def tenant_selector(tenant: Manifest | None, source: TenantSource) -> Selector | None:

@@ -4,9 +4,9 @@ from base64 import b64decode, b64encode
 from collections.abc import Iterable
 from dataclasses import replace
 
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.problems import Invalid
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid
 
 
 def withhold(text: str, values: Iterable[str]) -> str:

@@ -6,6 +6,7 @@ target runs each of them: see `tiers.py`.
 
 import gc
 import os
+import sys
 from collections.abc import Callable, Generator, Iterator
 from pathlib import Path
 
@@ -36,6 +37,9 @@ pytest_plugins = ["tests.tiers"]
 
 # Import these only here. pytest treats each further import as another fixture, and would install everything again.
 __all__ = ["crds", "families_access", "family_crds", "family_policies", "manager_access", "policies"]
+
+# The checkout is on the path. A patch of `policy.x` would change a second copy of `copyhold.policy.x`, so it has to fail.
+sys.modules.update(dict.fromkeys(("apis", "policy", "manager")))
 
 # Collecting tests allocates millions of objects that stay. At the default threshold the collector walks them again and again.
 gc.set_threshold(50_000)
@@ -139,7 +143,7 @@ def api(admin: Api) -> Api:
 @pytest.fixture
 def shared_workers(monkeypatch: pytest.MonkeyPatch) -> None:
     """Commands in this process use the shared render workers. Starting a worker takes longer than most plans."""
-    monkeypatch.setattr("manager.render.pool.Dispatcher", Forwarder)
+    monkeypatch.setattr("copyhold.manager.render.pool.Dispatcher", Forwarder)
 
 
 @pytest.fixture

@@ -11,7 +11,7 @@ import structlog
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from manager.telemetry.log import configure
+from copyhold.manager.telemetry.log import configure
 from tests.docs.pages import table
 from tests.support.required_programs import found
 from tests.support.seed import every

@@ -5,13 +5,13 @@ from typing import Annotated, ClassVar
 
 from pydantic import Field, Strict
 
-from apis.copyhold.duration import GoDuration, seconds
-from apis.copyhold.group import ResourceGroup
-from apis.copyhold.rollout import RolloutSpec
-from apis.intent import Identity, Intent, Scope
-from apis.kind_definition import AGE, MESSAGE, Column, condition_column
-from apis.patterns import DNS_LABEL, DNS_SUBDOMAIN
-from apis.rule import Rule, Ruled
+from copyhold.apis.copyhold.duration import GoDuration, seconds
+from copyhold.apis.copyhold.group import ResourceGroup
+from copyhold.apis.copyhold.rollout import RolloutSpec
+from copyhold.apis.intent import Identity, Intent, Scope
+from copyhold.apis.kind_definition import AGE, MESSAGE, Column, condition_column
+from copyhold.apis.patterns import DNS_LABEL, DNS_SUBDOMAIN
+from copyhold.apis.rule import Rule, Ruled
 
 SHARING_GROUP = "tenantresource"
 """A TenantResource or GlobalTenantResource may share a target that another of these two kinds created."""

@@ -5,7 +5,7 @@ from typing import Annotated
 
 from pydantic import AfterValidator, Field
 
-from apis import go_duration
+from copyhold.apis import go_duration
 
 PATTERN = r"^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$"
 """The syntax of Go's `time.ParseDuration` without a sign. It has no days or weeks."""

@@ -4,13 +4,13 @@ from typing import Annotated
 
 from pydantic import Field
 
-from apis.copyhold import VERSION
-from apis.copyhold.globaltenantresource import Account
-from apis.copyhold.labels import LabelSelector
-from apis.copyhold.permittemplate import COLUMNS, PermitTemplateSpec, PermitTemplateStatus
-from apis.kind_definition import Kind
-from apis.meta import GROUP
-from apis.rule import Ruled
+from copyhold.apis.copyhold import VERSION
+from copyhold.apis.copyhold.globaltenantresource import Account
+from copyhold.apis.copyhold.labels import LabelSelector
+from copyhold.apis.copyhold.permittemplate import COLUMNS, PermitTemplateSpec, PermitTemplateStatus
+from copyhold.apis.kind_definition import Kind
+from copyhold.apis.meta import GROUP
+from copyhold.apis.rule import Ruled
 
 
 class GlobalResourcePermitTemplateSpec(PermitTemplateSpec):

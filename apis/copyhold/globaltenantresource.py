@@ -2,14 +2,14 @@
 
 from typing import ClassVar
 
-from apis.copyhold import VERSION
-from apis.copyhold.common import COLUMNS, SHARING_GROUP, CommonSpec, NamespaceName, ObjectName
-from apis.copyhold.labels import LabelSelector, to_selector
-from apis.copyhold.status import GlobalResourceStatus
-from apis.intent import Identity, Intent, Scope, ScopeKind
-from apis.kind_definition import Kind
-from apis.meta import ACCOUNTS_NAMESPACE, GROUP, Manifest
-from apis.rule import Rule, Ruled
+from copyhold.apis.copyhold import VERSION
+from copyhold.apis.copyhold.common import COLUMNS, SHARING_GROUP, CommonSpec, NamespaceName, ObjectName
+from copyhold.apis.copyhold.labels import LabelSelector, to_selector
+from copyhold.apis.copyhold.status import GlobalResourceStatus
+from copyhold.apis.intent import Identity, Intent, Scope, ScopeKind
+from copyhold.apis.kind_definition import Kind
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE, GROUP, Manifest
+from copyhold.apis.rule import Rule, Ruled
 
 _WITH_TENANTS = (ScopeKind.NAMESPACE, ScopeKind.TENANT)
 _WITH_NAMESPACES = (ScopeKind.NAMESPACE, ScopeKind.ALL_NAMESPACES)

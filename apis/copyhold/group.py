@@ -5,15 +5,15 @@ from typing import Annotated, Any, ClassVar
 from pydantic import ConfigDict, Field, GetCoreSchemaHandler, GetJsonSchemaHandler
 from pydantic_core import CoreSchema, core_schema
 
-from apis.copyhold.labels import LabelSelector, to_selector
-from apis.copyhold.names import NamespaceNames
-from apis.copyhold.policy import UNSTORED_DEFAULT, ResourcePolicy
-from apis.copyhold.query import Context, ForEach, Reference
-from apis.intent import Engine, Group, OnMissingKey
-from apis.meta import Manifest
-from apis.patterns import DNS_LABEL
-from apis.rule import Rule, Ruled
-from apis.values import value_class
+from copyhold.apis.copyhold.labels import LabelSelector, to_selector
+from copyhold.apis.copyhold.names import NamespaceNames
+from copyhold.apis.copyhold.policy import UNSTORED_DEFAULT, ResourcePolicy
+from copyhold.apis.copyhold.query import Context, ForEach, Reference
+from copyhold.apis.intent import Engine, Group, OnMissingKey
+from copyhold.apis.meta import Manifest
+from copyhold.apis.patterns import DNS_LABEL
+from copyhold.apis.rule import Rule, Ruled
+from copyhold.apis.values import value_class
 
 _Text = Annotated[str, Field(min_length=1)]
 _UNLESS_A_LIST = "is required: add it, unless the target is a list such as ConfigMapList"

@@ -6,8 +6,8 @@ from typing import Annotated, ClassVar
 
 from pydantic import Field
 
-from apis.rule import Rule, Ruled
-from apis.selector import Requirement, Selector
+from copyhold.apis.rule import Rule, Ruled
+from copyhold.apis.selector import Requirement, Selector
 
 _KEY = re.compile(
     r"([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?"

@@ -5,8 +5,8 @@ from typing import Annotated, ClassVar
 
 from pydantic import Field
 
-from apis.intent import NameFilter
-from apis.rule import Rule, Ruled
+from copyhold.apis.intent import NameFilter
+from copyhold.apis.rule import Rule, Ruled
 
 _Glob = Annotated[str, Field(min_length=1, max_length=128)]
 _NOT_GLOB = r"[^-a-z0-9*?!\[\]]"

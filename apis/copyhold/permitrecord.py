@@ -1,10 +1,10 @@
 """PermitRecord: the copy of an ended ResourcePermit whose namespace was deleted before the end of its retention."""
 
-from apis.copyhold import VERSION
-from apis.copyhold.permitstatus import Open
-from apis.kind_definition import AGE, Column, Kind
-from apis.meta import GROUP
-from apis.rule import Ruled
+from copyhold.apis.copyhold import VERSION
+from copyhold.apis.copyhold.permitstatus import Open
+from copyhold.apis.kind_definition import AGE, Column, Kind
+from copyhold.apis.meta import GROUP
+from copyhold.apis.rule import Ruled
 
 NAMESPACE_LABEL = f"{GROUP}/permit-namespace"
 """The label with the namespace that the permit was in."""

@@ -5,8 +5,8 @@ from typing import Annotated, Any
 
 from pydantic import ConfigDict, Field
 
-from apis.copyhold.status import AppliedPolicy, ResourceStatus, StatusAccount
-from apis.rule import Ruled
+from copyhold.apis.copyhold.status import AppliedPolicy, ResourceStatus, StatusAccount
+from copyhold.apis.rule import Ruled
 
 _TIME = {"format": "date-time"}
 Time = Annotated[str, Field(json_schema_extra=_TIME)]

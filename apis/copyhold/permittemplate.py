@@ -6,14 +6,14 @@ from typing import Annotated, Any, ClassVar
 
 from pydantic import AfterValidator, Field, Strict
 
-from apis.copyhold.duration import LONG_PATTERN, extended_seconds, validate_extended
-from apis.copyhold.group import ResourceGroup
-from apis.copyhold.query import Context
-from apis.copyhold.status import Status
-from apis.copyhold.subject import SubjectKind
-from apis.intent import Creation, Engine, Pace
-from apis.kind_definition import AGE, MESSAGE, Column, condition_column
-from apis.rule import Rule, Ruled
+from copyhold.apis.copyhold.duration import LONG_PATTERN, extended_seconds, validate_extended
+from copyhold.apis.copyhold.group import ResourceGroup
+from copyhold.apis.copyhold.query import Context
+from copyhold.apis.copyhold.status import Status
+from copyhold.apis.copyhold.subject import SubjectKind
+from copyhold.apis.intent import Creation, Engine, Pace
+from copyhold.apis.kind_definition import AGE, MESSAGE, Column, condition_column
+from copyhold.apis.rule import Rule, Ruled
 
 COLUMNS = (
     Column("Default", ".spec.defaultDuration"),

@@ -4,8 +4,8 @@ from typing import Annotated, ClassVar
 
 from pydantic import Field, Strict
 
-from apis.intent import Creation, Deletion, Pace, Policy, Protection
-from apis.rule import Rule, Ruled
+from copyhold.apis.intent import Creation, Deletion, Pace, Policy, Protection
+from copyhold.apis.rule import Rule, Ruled
 
 LIST_DEPTH = 6
 """The maximum number of fields in a path of `mergeLists`. The tolerations of a CronJob need all six."""

@@ -5,11 +5,11 @@ from typing import Annotated, ClassVar
 
 from pydantic import Field, Strict
 
-from apis.copyhold.labels import TemplateSelector, to_selector
-from apis.copyhold.policy import UNSTORED_DEFAULT
-from apis.intent import Query
-from apis.patterns import API_VERSION, DATA_KEY, IDENTIFIER, KIND_NAME
-from apis.rule import Rule, Ruled
+from copyhold.apis.copyhold.labels import TemplateSelector, to_selector
+from copyhold.apis.copyhold.policy import UNSTORED_DEFAULT
+from copyhold.apis.intent import Query
+from copyhold.apis.patterns import API_VERSION, DATA_KEY, IDENTIFIER, KIND_NAME
+from copyhold.apis.rule import Rule, Ruled
 
 ApiVersion = Annotated[str, Field(max_length=317, pattern=API_VERSION)]
 KindName = Annotated[str, Field(max_length=63, pattern=KIND_NAME)]

@@ -5,17 +5,17 @@ from typing import Annotated, Any
 
 from pydantic import ConfigDict, Field, ValidationError
 
-from apis.copyhold import VERSION
-from apis.copyhold.common import ObjectName
-from apis.copyhold.permitstatus import PermitActor, PermitStatus, RenderedGroup, Time
-from apis.copyhold.permittemplate import Length
-from apis.intent import Creation, Deletion, Gate, Group, Identity, Intent, Policy, Scope, ScopeKind
-from apis.invalid import explain
-from apis.kind_definition import AGE, MESSAGE, Column, Kind, condition_column
-from apis.meta import GROUP, Manifest, text_at
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.rule import Ruled
+from copyhold.apis.copyhold import VERSION
+from copyhold.apis.copyhold.common import ObjectName
+from copyhold.apis.copyhold.permitstatus import PermitActor, PermitStatus, RenderedGroup, Time
+from copyhold.apis.copyhold.permittemplate import Length
+from copyhold.apis.intent import Creation, Deletion, Gate, Group, Identity, Intent, Policy, Scope, ScopeKind
+from copyhold.apis.invalid import explain
+from copyhold.apis.kind_definition import AGE, MESSAGE, Column, Kind, condition_column
+from copyhold.apis.meta import GROUP, Manifest, text_at
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.rule import Ruled
 
 REVIEW = "review"
 """The RBAC verb on a ResourcePermitTemplate that allows any transition of its permits."""

@@ -1,11 +1,11 @@
 """ResourcePermitTemplate: a permit template for one namespace."""
 
-from apis.copyhold import VERSION
-from apis.copyhold.common import ObjectName
-from apis.copyhold.permittemplate import COLUMNS, PermitTemplateSpec, PermitTemplateStatus
-from apis.kind_definition import Kind
-from apis.meta import GROUP
-from apis.rule import Ruled
+from copyhold.apis.copyhold import VERSION
+from copyhold.apis.copyhold.common import ObjectName
+from copyhold.apis.copyhold.permittemplate import COLUMNS, PermitTemplateSpec, PermitTemplateStatus
+from copyhold.apis.kind_definition import Kind
+from copyhold.apis.meta import GROUP
+from copyhold.apis.rule import Ruled
 
 
 class LocalImpersonation(Ruled):

@@ -6,12 +6,12 @@ from typing import Annotated, Any, ClassVar
 
 from pydantic import BeforeValidator, Field, Strict, WithJsonSchema
 
-from apis.copyhold.duration import GoDuration, seconds
-from apis.copyhold.labels import LabelSelector, to_selector
-from apis.copyhold.policy import UNSTORED_DEFAULT
-from apis.intent import Pace, Rollout, Stage
-from apis.patterns import DNS_LABEL
-from apis.rule import Rule, Ruled
+from copyhold.apis.copyhold.duration import GoDuration, seconds
+from copyhold.apis.copyhold.labels import LabelSelector, to_selector
+from copyhold.apis.copyhold.policy import UNSTORED_DEFAULT
+from copyhold.apis.intent import Pace, Rollout, Stage
+from copyhold.apis.patterns import DNS_LABEL
+from copyhold.apis.rule import Rule, Ruled
 
 _PERCENTAGE = r"^([1-9][0-9]?|100)%$"
 _BATCH_SIZE = "must be a number from 1, without quotes, or a percentage from 1% to 100%"

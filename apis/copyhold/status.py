@@ -4,10 +4,10 @@ from typing import Annotated
 
 from pydantic import ConfigDict, Field
 
-from apis.copyhold.rollout import RolloutStatus
-from apis.described import Described
-from apis.meta import Condition
-from apis.rule import Ruled
+from copyhold.apis.copyhold.rollout import RolloutStatus
+from copyhold.apis.described import Described
+from copyhold.apis.meta import Condition
+from copyhold.apis.rule import Ruled
 
 _BY_TYPE = {"x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["type"]}
 _TIME = {"format": "date-time"}

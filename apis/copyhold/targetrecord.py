@@ -4,10 +4,10 @@ from typing import Annotated
 
 from pydantic import Field, Strict
 
-from apis.copyhold import VERSION
-from apis.kind_definition import AGE, Column, Kind
-from apis.meta import GROUP
-from apis.rule import Ruled
+from copyhold.apis.copyhold import VERSION
+from copyhold.apis.kind_definition import AGE, Column, Kind
+from copyhold.apis.meta import GROUP
+from copyhold.apis.rule import Ruled
 
 DATA_MAX = 1_048_576
 """The maximum size of a shard in characters. The API server stores at most 1.5 MiB per object."""

@@ -4,14 +4,14 @@ from typing import Annotated, ClassVar
 
 from pydantic import Field
 
-from apis.copyhold import VERSION
-from apis.copyhold.labels import LabelSelector
-from apis.copyhold.status import Status
-from apis.copyhold.subject import SubjectKind
-from apis.kind_definition import AGE, Column, Kind, condition_column
-from apis.meta import GROUP, TENANT_LABEL, Manifest
-from apis.rule import Rule, Ruled
-from apis.selector import Selector
+from copyhold.apis.copyhold import VERSION
+from copyhold.apis.copyhold.labels import LabelSelector
+from copyhold.apis.copyhold.status import Status
+from copyhold.apis.copyhold.subject import SubjectKind
+from copyhold.apis.kind_definition import AGE, Column, Kind, condition_column
+from copyhold.apis.meta import GROUP, TENANT_LABEL, Manifest
+from copyhold.apis.rule import Rule, Ruled
+from copyhold.apis.selector import Selector
 
 NAME_MAX = 63
 """The name is used as the value of the default label, which is limited to 63 characters."""

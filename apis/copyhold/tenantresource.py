@@ -1,12 +1,12 @@
 """TenantResource: applies resources to the namespaces of the tenant that its own namespace belongs to."""
 
-from apis.copyhold import VERSION
-from apis.copyhold.common import COLUMNS, SHARING_GROUP, CommonSpec, ObjectName
-from apis.copyhold.status import ResourceStatus
-from apis.intent import Identity, Intent, Scope, ScopeKind
-from apis.kind_definition import Kind
-from apis.meta import GROUP, Manifest
-from apis.rule import Ruled
+from copyhold.apis.copyhold import VERSION
+from copyhold.apis.copyhold.common import COLUMNS, SHARING_GROUP, CommonSpec, ObjectName
+from copyhold.apis.copyhold.status import ResourceStatus
+from copyhold.apis.intent import Identity, Intent, Scope, ScopeKind
+from copyhold.apis.kind_definition import Kind
+from copyhold.apis.meta import GROUP, Manifest
+from copyhold.apis.rule import Ruled
 
 
 class LocalAccount(Ruled):

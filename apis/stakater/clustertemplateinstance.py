@@ -2,16 +2,16 @@
 
 from dataclasses import replace
 
-from apis.intent import Family, Intent, Scope, ScopeKind
-from apis.kind_definition import UNOBSERVED
-from apis.meta import Manifest
-from apis.optional_kinds import V1_CLUSTER_INSTANCE
-from apis.selector import Requirement, Selector
-from apis.stakater import V1
-from apis.stakater.instance import InstanceSpec
-from apis.stakater.labels import LabelSelector
-from apis.stakater.published import Published
-from apis.stakater.status import ClusterInstanceStatus
+from copyhold.apis.intent import Family, Intent, Scope, ScopeKind
+from copyhold.apis.kind_definition import UNOBSERVED
+from copyhold.apis.meta import Manifest
+from copyhold.apis.optional_kinds import V1_CLUSTER_INSTANCE
+from copyhold.apis.selector import Requirement, Selector
+from copyhold.apis.stakater import V1
+from copyhold.apis.stakater.instance import InstanceSpec
+from copyhold.apis.stakater.labels import LabelSelector
+from copyhold.apis.stakater.published import Published
+from copyhold.apis.stakater.status import ClusterInstanceStatus
 
 _ANY = "kubernetes.io/metadata.name"
 NOTHING = Selector((Requirement(_ANY, "Exists"), Requirement(_ANY, "DoesNotExist")))

@@ -1,12 +1,12 @@
 """The spec fields that v1 and legacy instances share, and their conversion to an Intent."""
 
-from apis.intent import Creation, Family, Group, Instance, Intent, Policy, Scope
-from apis.intent import ParameterValue as Given
-from apis.meta import Ref
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.stakater import VERSION
-from apis.stakater.published import Published, Switch
+from copyhold.apis.intent import Creation, Family, Group, Instance, Intent, Policy, Scope
+from copyhold.apis.intent import ParameterValue as Given
+from copyhold.apis.meta import Ref
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.stakater import VERSION
+from copyhold.apis.stakater.published import Published, Switch
 
 POLICY = Policy(creation=Creation.MERGE, protect=False, force=True)
 """Existing objects are adopted, and conflicting fields are taken over."""

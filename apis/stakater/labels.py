@@ -4,10 +4,10 @@ from typing import Annotated, ClassVar
 
 from pydantic import Field
 
-from apis.copyhold.labels import Operator, is_key, is_value
-from apis.rule import Rule
-from apis.selector import Requirement, Selector
-from apis.stakater.published import Published
+from copyhold.apis.copyhold.labels import Operator, is_key, is_value
+from copyhold.apis.rule import Rule
+from copyhold.apis.selector import Requirement, Selector
+from copyhold.apis.stakater.published import Published
 
 _WITH_VALUES = (Operator.IN, Operator.NOT_IN)
 

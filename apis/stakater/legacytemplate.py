@@ -1,5 +1,5 @@
 """Template in the legacy API group. It has the same fields as the v1 Template."""
 
-from apis.optional_kinds import LEGACY_TEMPLATE
+from copyhold.apis.optional_kinds import LEGACY_TEMPLATE
 
 KIND = LEGACY_TEMPLATE

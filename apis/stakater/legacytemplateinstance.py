@@ -1,10 +1,10 @@
 """TemplateInstance in the legacy API group. It has the same fields as the v1 TemplateInstance."""
 
-from apis.intent import Family, Intent
-from apis.meta import Manifest
-from apis.optional_kinds import LEGACY_INSTANCE
-from apis.stakater import LEGACY
-from apis.stakater.templateinstance import TemplateInstance
+from copyhold.apis.intent import Family, Intent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.optional_kinds import LEGACY_INSTANCE
+from copyhold.apis.stakater import LEGACY
+from copyhold.apis.stakater.templateinstance import TemplateInstance
 
 
 def lower(instance: TemplateInstance, manifest: Manifest) -> Intent:

@@ -4,8 +4,8 @@ from typing import Annotated, Any
 
 from pydantic import ConfigDict, Field, Strict
 
-from apis.meta import Manifest
-from apis.rule import Ruled
+from copyhold.apis.meta import Manifest
+from copyhold.apis.rule import Ruled
 
 
 class Published(Ruled):

@@ -4,8 +4,8 @@ from typing import Annotated
 
 from pydantic import Field
 
-from apis.copyhold.status import Conditions, Records
-from apis.stakater.published import Published, Time
+from copyhold.apis.copyhold.status import Conditions, Records
+from copyhold.apis.stakater.published import Published, Time
 
 
 class MappingStatus(Published):

@@ -1,7 +1,7 @@
 """The v1 Template: parameterized manifests, a Helm chart, a Go template or copies. It has no effect until an instance uses it."""
 
-from apis.optional_kinds import V1_TEMPLATE
-from apis.stakater.published import Embedded, Published, Switch
+from copyhold.apis.optional_kinds import V1_TEMPLATE
+from copyhold.apis.stakater.published import Embedded, Published, Switch
 
 
 class Parameter(Published):

@@ -1,10 +1,10 @@
 """TemplateGroupInstance: the name of ClusterTemplateInstance in the legacy API group."""
 
-from apis.intent import Family, Intent
-from apis.meta import Manifest
-from apis.optional_kinds import LEGACY_GROUP_INSTANCE
-from apis.stakater import LEGACY
-from apis.stakater.clustertemplateinstance import ClusterTemplateInstance
+from copyhold.apis.intent import Family, Intent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.optional_kinds import LEGACY_GROUP_INSTANCE
+from copyhold.apis.stakater import LEGACY
+from copyhold.apis.stakater.clustertemplateinstance import ClusterTemplateInstance
 
 
 def lower(instance: ClusterTemplateInstance, manifest: Manifest) -> Intent:

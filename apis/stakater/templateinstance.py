@@ -1,12 +1,12 @@
 """The v1 TemplateInstance: renders a Template into the instance's namespace."""
 
-from apis.intent import Family, Intent, Scope, ScopeKind
-from apis.meta import Manifest
-from apis.optional_kinds import V1_INSTANCE
-from apis.stakater import V1
-from apis.stakater.instance import InstanceSpec
-from apis.stakater.published import Published
-from apis.stakater.status import InstanceStatus
+from copyhold.apis.intent import Family, Intent, Scope, ScopeKind
+from copyhold.apis.meta import Manifest
+from copyhold.apis.optional_kinds import V1_INSTANCE
+from copyhold.apis.stakater import V1
+from copyhold.apis.stakater.instance import InstanceSpec
+from copyhold.apis.stakater.published import Published
+from copyhold.apis.stakater.status import InstanceStatus
 
 
 class TemplateInstanceSpec(InstanceSpec):

@@ -4,8 +4,8 @@ from typing import Annotated, ClassVar
 
 from pydantic import Field
 
-from apis.rule import Rule
-from apis.stakater.published import BY_NAME, Published, Text
+from copyhold.apis.rule import Rule
+from copyhold.apis.stakater.published import BY_NAME, Published, Text
 
 
 class OutputSource(Published):

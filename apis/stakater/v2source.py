@@ -4,10 +4,10 @@ from typing import ClassVar
 
 from pydantic import ConfigDict
 
-from apis.intent import KeyRef, ObjectRef
-from apis.rule import Rule
-from apis.stakater.labels import LabelSelector
-from apis.stakater.published import Published, Text
+from copyhold.apis.intent import KeyRef, ObjectRef
+from copyhold.apis.rule import Rule
+from copyhold.apis.stakater.labels import LabelSelector
+from copyhold.apis.stakater.published import Published, Text
 
 
 class KeySource(Published):

@@ -5,9 +5,9 @@ from typing import Annotated
 
 from pydantic import Field
 
-from apis.copyhold.status import Conditions, Records
-from apis.stakater.published import Published, Time
-from apis.stakater.v2source import ValueFrom
+from copyhold.apis.copyhold.status import Conditions, Records
+from copyhold.apis.stakater.published import Published, Time
+from copyhold.apis.stakater.v2source import ValueFrom
 
 RENDERED_MAX = 500
 """The maximum number of rendered objects that the status lists."""

@@ -5,13 +5,13 @@ from typing import Annotated, ClassVar
 
 from pydantic import Field
 
-from apis.copyhold.status import Conditions
-from apis.optional_kinds import V2_TEMPLATE
-from apis.rule import Rule
-from apis.stakater.labels import LabelSelector
-from apis.stakater.published import BY_NAME, Published, Switch, Text
-from apis.stakater.v2outputs import Output
-from apis.stakater.value import Value
+from copyhold.apis.copyhold.status import Conditions
+from copyhold.apis.optional_kinds import V2_TEMPLATE
+from copyhold.apis.rule import Rule
+from copyhold.apis.stakater.labels import LabelSelector
+from copyhold.apis.stakater.published import BY_NAME, Published, Switch, Text
+from copyhold.apis.stakater.v2outputs import Output
+from copyhold.apis.stakater.value import Value
 
 EVERYWHERE = "*"
 """In a list of namespaces, matches all of them."""

@@ -4,16 +4,16 @@ from typing import Annotated, ClassVar
 
 from pydantic import ConfigDict, Field
 
-from apis.intent import Creation, Family, Group, Instance, Intent, Policy, Scope, ScopeKind
-from apis.intent import ParameterValue as Given
-from apis.meta import Manifest, Ref, text_at
-from apis.optional_kinds import V2_INSTANCE
-from apis.rule import Rule
-from apis.stakater import V2, V2_VERSION
-from apis.stakater.published import Published, Text
-from apis.stakater.v2source import ValueFrom
-from apis.stakater.v2status import InstanceStatus
-from apis.stakater.value import Scalar, text
+from copyhold.apis.intent import Creation, Family, Group, Instance, Intent, Policy, Scope, ScopeKind
+from copyhold.apis.intent import ParameterValue as Given
+from copyhold.apis.meta import Manifest, Ref, text_at
+from copyhold.apis.optional_kinds import V2_INSTANCE
+from copyhold.apis.rule import Rule
+from copyhold.apis.stakater import V2, V2_VERSION
+from copyhold.apis.stakater.published import Published, Text
+from copyhold.apis.stakater.v2source import ValueFrom
+from copyhold.apis.stakater.v2status import InstanceStatus
+from copyhold.apis.stakater.value import Scalar, text
 
 POLICY = Policy(creation=Creation.MERGE, protect=False, force=True)
 """Existing objects and conflicting fields are taken over."""

@@ -12,10 +12,10 @@
 
 import json
 
-from apis.copyhold.globaltenantresource import KIND as GLOBAL_TENANT_RESOURCE
-from apis.meta import ACCOUNTS_LABEL, ACCOUNTS_NAMESPACE, RBAC
-from manager.admission.policies import AdmissionPolicy, ResourceRule, Validation
-from policy.accounts_namespace import TENANT_LABELS
+from copyhold.apis.copyhold.globaltenantresource import KIND as GLOBAL_TENANT_RESOURCE
+from copyhold.apis.meta import ACCOUNTS_LABEL, ACCOUNTS_NAMESPACE, RBAC
+from copyhold.manager.admission.policies import AdmissionPolicy, ResourceRule, Validation
+from copyhold.policy.accounts_namespace import TENANT_LABELS
 
 NAME = "copyhold-accounts-namespace"
 

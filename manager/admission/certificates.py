@@ -19,13 +19,13 @@ from cryptography import x509
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric.types import PublicKeyTypes
 
-from apis.meta import Manifest
-from apis.problems import Gone, Invalid, Stale, Unavailable
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.admission.policies import LABELS
-from manager.kube.interfaces import Cluster
-from manager.transport.pki import BACKDATED, Pair, authority, issue, serving
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Gone, Invalid, Stale, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.admission.policies import LABELS
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.transport.pki import BACKDATED, Pair, authority, issue, serving
 
 NAME = "copyhold-admission"
 """The name of the Secret in the controller's namespace."""

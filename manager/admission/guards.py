@@ -19,13 +19,13 @@ permission: an administrator must be able to force a deletion, although that lea
 import json
 from collections.abc import Sequence
 
-from apis.copyhold.tenant import KIND as TENANT
-from apis.intent import Family
-from apis.kind import EVERY, kinds, parents
-from apis.meta import GROUP, TENANT_LABEL
-from apis.optional_kinds import V2
-from manager.admission.policies import MAY_WRITE_RECORDS, NOT_SYSTEM, AdmissionPolicy, ResourceRule, Validation
-from policy.plan.deletion import ORPHANING
+from copyhold.apis.copyhold.tenant import KIND as TENANT
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import EVERY, kinds, parents
+from copyhold.apis.meta import GROUP, TENANT_LABEL
+from copyhold.apis.optional_kinds import V2
+from copyhold.manager.admission.policies import MAY_WRITE_RECORDS, NOT_SYSTEM, AdmissionPolicy, ResourceRule, Validation
+from copyhold.policy.plan.deletion import ORPHANING
 
 API_VERSION = f"{GROUP}/v1alpha1"
 

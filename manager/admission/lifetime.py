@@ -15,16 +15,16 @@ import json
 from collections.abc import Mapping
 from contextlib import suppress
 
-from apis.kind import kinds
-from apis.meta import Manifest
-from apis.problems import Forbidden
-from apis.values import value_class
-from manager.admission.policies import BINDING
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Cluster, Resource
-from manager.kube.permissions import is_allowed
-from manager.kube.resources import CRDS, LEASES, NAMESPACES
-from policy.account import account_of
+from copyhold.apis.kind import kinds
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Forbidden
+from copyhold.apis.values import value_class
+from copyhold.manager.admission.policies import BINDING
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Cluster, Resource
+from copyhold.manager.kube.permissions import is_allowed
+from copyhold.manager.kube.resources import CRDS, LEASES, NAMESPACES
+from copyhold.policy.account import account_of
 
 CLUSTER_ROLES = Resource("rbac.authorization.k8s.io", "v1", "ClusterRole", "clusterroles", namespaced=False)
 ROLE = "copyhold-manager"

@@ -9,7 +9,7 @@ of a user's pod template or volume claim template. If the permit has recorded ea
 Without the permit's label, its annotations mean nothing, and are not guarded.
 """
 
-from apis.meta import (
+from copyhold.apis.meta import (
     ACCOUNT_PREFIX,
     ACTIVE_UNTIL_PREFIX,
     ADDED_PREFIX,
@@ -21,7 +21,7 @@ from apis.meta import (
     PARENT_PREFIX,
     SHARED_PREFIX,
 )
-from manager.admission.policies import (
+from copyhold.manager.admission.policies import (
     IS_MANAGER,
     MAY_WRITE_RECORDS,
     NOT_SYSTEM,
@@ -30,8 +30,8 @@ from manager.admission.policies import (
     Validation,
     labelled,
 )
-from manager.admission.restores import RESTORE_REMEDY
-from policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE
+from copyhold.manager.admission.restores import RESTORE_REMEDY
+from copyhold.policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE
 
 NAME = "copyhold-origin"
 

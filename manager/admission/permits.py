@@ -28,12 +28,12 @@ permit after its `keepUntil`.
 import json
 from collections.abc import Sequence
 
-from apis.copyhold import globalresourcepermittemplate, resourcepermit
-from apis.copyhold.permitstatus import ActorType, Phase
-from apis.kind import Kind
-from apis.meta import FINALIZER, GROUP, PARENT_EXTRA
-from manager.admission.policies import MAY_DELETE_RECORDS, NOT_SYSTEM, AdmissionPolicy, ResourceRule, Validation
-from policy.permits.phases.schedule import UNDECIDED
+from copyhold.apis.copyhold import globalresourcepermittemplate, resourcepermit
+from copyhold.apis.copyhold.permitstatus import ActorType, Phase
+from copyhold.apis.kind import Kind
+from copyhold.apis.meta import FINALIZER, GROUP, PARENT_EXTRA
+from copyhold.manager.admission.policies import MAY_DELETE_RECORDS, NOT_SYSTEM, AdmissionPolicy, ResourceRule, Validation
+from copyhold.policy.permits.phases.schedule import UNDECIDED
 
 PLURAL = "resourcepermits"
 

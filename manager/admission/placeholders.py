@@ -3,7 +3,7 @@
 Kubernetes fills the other placeholders itself, and protection never refuses its controllers.
 """
 
-from policy.ssa.placeholders import CA_BUNDLES, EVERY, INJECT_CA, INJECTED_KEY, TLS_KEYS
+from copyhold.policy.ssa.placeholders import CA_BUNDLES, EVERY, INJECT_CA, INJECTED_KEY, TLS_KEYS
 
 _BLANK = "oldObject.?data.orValue({{}})[?{}] == optional.of('')"
 _IS_TLS = "request.kind.group == '' && request.kind.kind == 'Secret' && oldObject.?type == optional.of('kubernetes.io/tls')"

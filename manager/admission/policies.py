@@ -3,8 +3,8 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import field
 
-from apis.meta import GROUP, PARENT_EXTRA, PROTECTED, RESTRICTED, Manifest
-from apis.values import value_class
+from copyhold.apis.meta import GROUP, PARENT_EXTRA, PROTECTED, RESTRICTED, Manifest
+from copyhold.apis.values import value_class
 
 API_VERSION = "admissionregistration.k8s.io/v1"
 POLICY = "ValidatingAdmissionPolicy"

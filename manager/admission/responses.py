@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from http import HTTPStatus
 
-from apis.meta import Manifest
+from copyhold.apis.meta import Manifest
 
 ALLOWED: Manifest = {"allowed": True}
 

@@ -1,7 +1,7 @@
 """CEL that recognises the requests of a restore. Any user can send them, so combine it with `MAY_WRITE_RECORDS`."""
 
-from apis.meta import GROUP
-from policy.kube.velero import FIELD_MANAGER, RESTORE_LABEL
+from copyhold.apis.meta import GROUP
+from copyhold.policy.kube.velero import FIELD_MANAGER, RESTORE_LABEL
 
 RESTORE_REMEDY = f"; restoring a backup needs the verb update on records.{GROUP}, cluster-wide"
 

@@ -11,18 +11,18 @@ from urllib.parse import urlsplit
 
 import structlog
 
-from apis.problems import Invalid, Problem
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.admission import webhooks
-from manager.admission.certificates import Certificates, FileCertificates, LocalCertificates, SecretCertificates
-from manager.admission.lifetime import find_owners
-from manager.admission.server import Handler, Server
-from manager.admission.status import WebhookStatus
-from manager.admission.trust import SETTLE, Trust
-from manager.admission.webhooks import EVERYWHERE, USUAL, Place, Service, Url, WebhookScope, WebhookSelection
-from manager.kube.interfaces import Cluster
-from manager.transport.proxy import authority
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.admission import webhooks
+from copyhold.manager.admission.certificates import Certificates, FileCertificates, LocalCertificates, SecretCertificates
+from copyhold.manager.admission.lifetime import find_owners
+from copyhold.manager.admission.server import Handler, Server
+from copyhold.manager.admission.status import WebhookStatus
+from copyhold.manager.admission.trust import SETTLE, Trust
+from copyhold.manager.admission.webhooks import EVERYWHERE, USUAL, Place, Service, Url, WebhookScope, WebhookSelection
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.transport.proxy import authority
 
 log = structlog.get_logger("copyhold")
 

@@ -20,11 +20,11 @@ from typing import Protocol
 import orjson
 import structlog
 
-from apis.meta import Manifest
-from apis.problems import Problem, Unavailable
-from manager.transport.listener import Connection, Listener
-from manager.transport.server import Answer, Received, plain
-from policy.kube.deep_json import decode_json, limit_depth
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Problem, Unavailable
+from copyhold.manager.transport.listener import Connection, Listener
+from copyhold.manager.transport.server import Answer, Received, plain
+from copyhold.policy.kube.deep_json import decode_json, limit_depth
 
 log = structlog.get_logger("copyhold")
 

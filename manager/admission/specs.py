@@ -7,15 +7,15 @@ with an error never blocks a change of metadata, such as the removal of a finali
 from collections.abc import Awaitable, Callable, Sequence
 from http import HTTPStatus
 
-from apis.intent import Group
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.problems import Invalid, Unavailable
-from manager.admission.responses import ALLOWED, deny
-from manager.admission.webhooks import PARENT_KINDS
-from policy.plan.messages.hints import default_scope_hints
-from policy.rollout.workloads import declared_interval_warnings
-from policy.tenancy import Tenancy
+from copyhold.apis.intent import Group
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid, Unavailable
+from copyhold.manager.admission.responses import ALLOWED, deny
+from copyhold.manager.admission.webhooks import PARENT_KINDS
+from copyhold.policy.plan.messages.hints import default_scope_hints
+from copyhold.policy.rollout.workloads import declared_interval_warnings
+from copyhold.policy.tenancy import Tenancy
 
 LISTED = 10
 """The number of errors that one message lists."""

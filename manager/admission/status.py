@@ -5,9 +5,9 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from datetime import datetime
 
-from manager.admission.certificates import Certificates
-from manager.admission.server import Server
-from policy.kube.timestamps import format_time
+from copyhold.manager.admission.certificates import Certificates
+from copyhold.manager.admission.server import Server
+from copyhold.policy.kube.timestamps import format_time
 
 
 @dataclass(slots=True)

@@ -5,19 +5,19 @@ from contextlib import suppress
 
 import orjson
 
-from apis.intent import Family
-from apis.kind import NATIVE
-from apis.meta import Manifest
-from apis.problems import Gone, Stale
-from manager.admission import guards, permits
-from manager.admission.accounts_namespace import accounts_namespace
-from manager.admission.lifetime import Owners, with_settled_owners
-from manager.admission.origin import origin
-from manager.admission.policies import API_VERSION, BINDING, MUTATING, POLICY, SELECTOR, VALIDATING, AdmissionPolicy
-from manager.admission.protection import protection
-from manager.kube.interfaces import Cluster
-from policy.kube.platform_selectors import with_platform_selectors
-from policy.platforms import NO_PRESET, Preset
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import NATIVE
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Gone, Stale
+from copyhold.manager.admission import guards, permits
+from copyhold.manager.admission.accounts_namespace import accounts_namespace
+from copyhold.manager.admission.lifetime import Owners, with_settled_owners
+from copyhold.manager.admission.origin import origin
+from copyhold.manager.admission.policies import API_VERSION, BINDING, MUTATING, POLICY, SELECTOR, VALIDATING, AdmissionPolicy
+from copyhold.manager.admission.protection import protection
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.policy.kube.platform_selectors import with_platform_selectors
+from copyhold.policy.platforms import NO_PRESET, Preset
 
 MANAGER = "copyhold.dev/admission"
 """The field manager that creates the policies and webhooks."""

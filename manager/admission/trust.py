@@ -12,15 +12,15 @@ from time import monotonic
 
 import structlog
 
-from apis.meta import Manifest
-from apis.problems import Problem, Stale
-from manager.admission.certificates import Certificates, split_bundle
-from manager.admission.policies import API_VERSION, SELECTOR
-from manager.admission.webhooks import ATTEMPTS, address_of
-from manager.kube.interfaces import Cluster, Resource
-from manager.kube.retries import retry_on
-from manager.kube.watch import WatchState, follow
-from policy.plan.writing import backoff
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Problem, Stale
+from copyhold.manager.admission.certificates import Certificates, split_bundle
+from copyhold.manager.admission.policies import API_VERSION, SELECTOR
+from copyhold.manager.admission.webhooks import ATTEMPTS, address_of
+from copyhold.manager.kube.interfaces import Cluster, Resource
+from copyhold.manager.kube.retries import retry_on
+from copyhold.manager.kube.watch import WatchState, follow
+from copyhold.policy.plan.writing import backoff
 
 log = structlog.get_logger("copyhold")
 

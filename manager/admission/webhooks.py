@@ -20,19 +20,19 @@ Source: https://kubernetes.io/docs/reference/access-authn-authz/extensible-admis
 from base64 import b64encode
 from collections.abc import Callable, Sequence
 
-from apis.copyhold import VERSION, globaltenantresource, tenantresource
-from apis.copyhold.resourcepermit import TRANSITION
-from apis.meta import GROUP, Manifest
-from apis.problems import Blocked, Forbidden, Invalid, Problem, Stale
-from apis.values import value_class
-from manager.admission.lifetime import Owners
-from manager.admission.permits import is_manager
-from manager.admission.policies import API_VERSION, LABELS, MUTATING, VALIDATING, namespace_selector
-from manager.admission.sync import delete, put
-from manager.kube.interfaces import Cluster
-from manager.kube.retries import retry_on
-from manager.transport.proxy import authority
-from policy.upgrade.webhooks import retired_configuration
+from copyhold.apis.copyhold import VERSION, globaltenantresource, tenantresource
+from copyhold.apis.copyhold.resourcepermit import TRANSITION
+from copyhold.apis.meta import GROUP, Manifest
+from copyhold.apis.problems import Blocked, Forbidden, Invalid, Problem, Stale
+from copyhold.apis.values import value_class
+from copyhold.manager.admission.lifetime import Owners
+from copyhold.manager.admission.permits import is_manager
+from copyhold.manager.admission.policies import API_VERSION, LABELS, MUTATING, VALIDATING, namespace_selector
+from copyhold.manager.admission.sync import delete, put
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.kube.retries import retry_on
+from copyhold.manager.transport.proxy import authority
+from copyhold.policy.upgrade.webhooks import retired_configuration
 
 NAME = "copyhold"
 PERMITS = "/permits"

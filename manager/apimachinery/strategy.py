@@ -14,9 +14,9 @@ from typing import Any
 
 import orjson
 
-from apis.meta import Manifest
-from manager.apimachinery.crd import structural
-from manager.apimachinery.kinds import (
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.crd import structural
+from copyhold.manager.apimachinery.kinds import (
     codec,
     customs,
     defaults,
@@ -30,16 +30,16 @@ from manager.apimachinery.kinds import (
     tables,
     warnings,
 )
-from manager.apimachinery.kinds.kind import ALL_METADATA, BuiltinKind
-from manager.apimachinery.kinds.reading import Converting, Reading, Undecodable
-from manager.apimachinery.kinds.table import KINDS
-from manager.apimachinery.kinds.types import facts
-from manager.apimachinery.meta import causes
-from manager.apimachinery.meta.causes import printed
-from manager.apimachinery.meta.fields import FieldSet
-from manager.apimachinery.meta.served import Served
-from manager.apimachinery.meta.status import Cause, ObjectName, StatusError, bad_request, invalid
-from policy.kube import go_base64
+from copyhold.manager.apimachinery.kinds.kind import ALL_METADATA, BuiltinKind
+from copyhold.manager.apimachinery.kinds.reading import Converting, Reading, Undecodable
+from copyhold.manager.apimachinery.kinds.table import KINDS
+from copyhold.manager.apimachinery.kinds.types import facts
+from copyhold.manager.apimachinery.meta import causes
+from copyhold.manager.apimachinery.meta.causes import printed
+from copyhold.manager.apimachinery.meta.fields import FieldSet
+from copyhold.manager.apimachinery.meta.served import Served
+from copyhold.manager.apimachinery.meta.status import Cause, ObjectName, StatusError, bad_request, invalid
+from copyhold.policy.kube import go_base64
 
 IGNORE, WARN, STRICT = "Ignore", "Warn", "Strict"
 

@@ -5,8 +5,8 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from urllib.parse import urlsplit
 
-from manager.kube.config import load, log_once
-from manager.transport.endpoint import Bearer, Endpoint
+from copyhold.manager.kube.config import load, log_once
+from copyhold.manager.transport.endpoint import Bearer, Endpoint
 
 
 @asynccontextmanager
@@ -15,7 +15,7 @@ async def connect(kubeconfig: str | None, context: str | None, warn: Callable[[s
     if kubeconfig is not None or context is not None:
         yield await load(kubeconfig, context, warn=warn)
         return
-    from manager.embedded.cluster import Embedded
+    from copyhold.manager.embedded.cluster import Embedded
 
     async with Embedded() as cluster:
         yield endpoint(cluster.url, cluster.ca, cluster.token)

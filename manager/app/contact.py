@@ -5,14 +5,14 @@ from collections.abc import Callable
 from contextlib import suppress
 from time import monotonic
 
-from apis.meta import older
-from apis.problems import Forbidden, Problem
-from manager.app import preflight
-from manager.kube.interfaces import Cluster
-from manager.kube.permissions import is_allowed
-from manager.kube.resources import NAMESPACES
-from manager.transport.client import URGENT
-from policy.election.leases import Terms
+from copyhold.apis.meta import older
+from copyhold.apis.problems import Forbidden, Problem
+from copyhold.manager.app import preflight
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.kube.permissions import is_allowed
+from copyhold.manager.kube.resources import NAMESPACES
+from copyhold.manager.transport.client import URGENT
+from copyhold.policy.election.leases import Terms
 
 
 class Contact:

@@ -2,11 +2,11 @@
 
 from collections.abc import Mapping
 
-from apis.intent import Family
-from apis.kind import Kind, kinds
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.values import value_class
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import Kind, kinds
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
 
 OLD = "OLD_TEMPLATES_OPERATOR"
 ALL = "ENABLE_ALL_CONTROLLERS"

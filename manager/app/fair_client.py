@@ -4,11 +4,11 @@ import asyncio
 from http import HTTPStatus
 from typing import Any
 
-from apis.problems import Problem, Unavailable
-from manager.app.request_slots import Flow, RequestSlots
-from manager.common.turns import TURN
-from manager.transport.client import CONNECTIONS, SPARE_AFTER, TIMEOUT, URGENT, Client, Gate, is_reserved
-from manager.transport.endpoint import Endpoint, Response
+from copyhold.apis.problems import Problem, Unavailable
+from copyhold.manager.app.request_slots import Flow, RequestSlots
+from copyhold.manager.common.turns import TURN
+from copyhold.manager.transport.client import CONNECTIONS, SPARE_AFTER, TIMEOUT, URGENT, Client, Gate, is_reserved
+from copyhold.manager.transport.endpoint import Endpoint, Response
 
 
 class FairClient(Client):

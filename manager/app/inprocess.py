@@ -7,24 +7,24 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 from typing import cast
 
-from apis.values import value_class
-from manager.app.local_webhook import LocalWebhook, serve_webhook
-from manager.app.wiring import WiredController
-from manager.controller.cache import Cache
-from manager.controller.controller import Controller
-from manager.election.elector import Elector, NoElection
-from manager.kube.client import ApiCluster
-from manager.kube.platform import with_platform
-from manager.reconcile.actions.outcome import Outcome
-from manager.reconcile.context import Observer
-from manager.reconcile.state import ParentState
-from manager.render.coercion import Schemas
-from manager.render.helm.charts import Charts
-from manager.render.pool import Renderer
-from manager.render.wire import WorkerLimits
-from manager.transport.client import Client
-from manager.transport.endpoint import Endpoint
-from policy.settings import ControllerSettings
+from copyhold.apis.values import value_class
+from copyhold.manager.app.local_webhook import LocalWebhook, serve_webhook
+from copyhold.manager.app.wiring import WiredController
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.controller import Controller
+from copyhold.manager.election.elector import Elector, NoElection
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.platform import with_platform
+from copyhold.manager.reconcile.actions.outcome import Outcome
+from copyhold.manager.reconcile.context import Observer
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.render.coercion import Schemas
+from copyhold.manager.render.helm.charts import Charts
+from copyhold.manager.render.pool import Renderer
+from copyhold.manager.render.wire import WorkerLimits
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.endpoint import Endpoint
+from copyhold.policy.settings import ControllerSettings
 
 Settled = Callable[[ParentState, Outcome], None]
 """Receives the outcome of each decision about a target."""

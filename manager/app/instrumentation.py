@@ -8,18 +8,18 @@ from dataclasses import replace
 
 import structlog
 
-from apis.kind import Parent
-from apis.meta import Manifest, Ref
-from apis.reasons import Reason
-from manager.app.optional_parts import GroupMetrics
-from manager.common.progress import advanced
-from manager.reconcile.context import Observer
-from manager.reconcile.state import ParentState
-from manager.telemetry.events import EventType, Notice, Recorder
-from manager.telemetry.metrics import Metrics, Share, kind_word
-from policy.kube.conditions import ready_of
-from policy.rollout.advance import wave_deadline
-from policy.rollout.progress import Phase, Progress
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.reasons import Reason
+from copyhold.manager.app.optional_parts import GroupMetrics
+from copyhold.manager.common.progress import advanced
+from copyhold.manager.reconcile.context import Observer
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.telemetry.events import EventType, Notice, Recorder
+from copyhold.manager.telemetry.metrics import Metrics, Share, kind_word
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.rollout.advance import wave_deadline
+from copyhold.policy.rollout.progress import Phase, Progress
 
 log = structlog.get_logger("copyhold")
 

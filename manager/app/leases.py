@@ -6,20 +6,20 @@ from contextlib import asynccontextmanager
 
 import structlog
 
-from manager.app.settings import Settings
-from manager.controller.controller import Controller
-from manager.election.elector import Elector as Holder
-from manager.election.elector import NoElection, ShardedElection
-from manager.election.group import ElectionGroup
-from manager.election.lease import LeaseElector
-from manager.kube.client import ApiCluster
-from manager.kube.config import load
-from manager.kube.interfaces import Cluster
-from manager.telemetry.metrics import Metrics
-from manager.transport.client import Client
-from policy.election.checks import SHARD_HOLDING, Findings, failures
-from policy.election.leases import SHARDS
-from policy.election.membership import shard_of
+from copyhold.manager.app.settings import Settings
+from copyhold.manager.controller.controller import Controller
+from copyhold.manager.election.elector import Elector as Holder
+from copyhold.manager.election.elector import NoElection, ShardedElection
+from copyhold.manager.election.group import ElectionGroup
+from copyhold.manager.election.lease import LeaseElector
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.config import load
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.telemetry.metrics import Metrics
+from copyhold.manager.transport.client import Client
+from copyhold.policy.election.checks import SHARD_HOLDING, Findings, failures
+from copyhold.policy.election.leases import SHARDS
+from copyhold.policy.election.membership import shard_of
 
 log = structlog.get_logger("copyhold")
 

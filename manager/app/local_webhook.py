@@ -7,26 +7,26 @@ from dataclasses import field
 from datetime import datetime
 from time import monotonic
 
-from apis.copyhold.resourcepermit import KIND, TemplateKind
-from apis.intent import Family
-from apis.kind import NATIVE
-from apis.meta import Manifest
-from apis.problems import Problem, Unavailable
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.admission.serve import Serving, serve
-from manager.admission.webhooks import EVERYWHERE, Url, WebhookScope, WebhookSelection
-from manager.app.optional_groups import optional_groups
-from manager.kube.dynamic import DynamicClient
-from manager.kube.interfaces import Cluster
-from manager.permits.controller.context import PermitObserver, Permits
-from manager.permits.signing.keys import NAME as KEYS
-from manager.permits.signing.keys import Keyring
-from manager.permits.webhook.handlers import handlers, template_reader
-from manager.render.pool import Renderer
-from policy.account import Accounts
-from policy.platforms import NO_PRESET, Preset
-from policy.settings import ControllerSettings
+from copyhold.apis.copyhold.resourcepermit import KIND, TemplateKind
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import NATIVE
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.admission.serve import Serving, serve
+from copyhold.manager.admission.webhooks import EVERYWHERE, Url, WebhookScope, WebhookSelection
+from copyhold.manager.app.optional_groups import optional_groups
+from copyhold.manager.kube.dynamic import DynamicClient
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.permits.controller.context import PermitObserver, Permits
+from copyhold.manager.permits.signing.keys import NAME as KEYS
+from copyhold.manager.permits.signing.keys import Keyring
+from copyhold.manager.permits.webhook.handlers import handlers, template_reader
+from copyhold.manager.render.pool import Renderer
+from copyhold.policy.account import Accounts
+from copyhold.policy.platforms import NO_PRESET, Preset
+from copyhold.policy.settings import ControllerSettings
 
 LOOPBACK = Serving(Url("127.0.0.1", 0), ("127.0.0.1", 0))
 """A free loopback port, for an API server on the same host."""

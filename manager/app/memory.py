@@ -8,12 +8,12 @@ from pathlib import Path, PurePosixPath
 
 import structlog
 
-from manager.render.helm.archives import PULLS, ROOM
-from manager.render.helm.binary import HelmLimits
-from manager.render.helm.charts import RUNS
-from manager.render.helm.pull.job import PullLimits
-from manager.render.wire import WorkerLimits
-from policy.memory import MIB, SPARE_RENDER, Budget, Share, divide, needed
+from copyhold.manager.render.helm.archives import PULLS, ROOM
+from copyhold.manager.render.helm.binary import HelmLimits
+from copyhold.manager.render.helm.charts import RUNS
+from copyhold.manager.render.helm.pull.job import PullLimits
+from copyhold.manager.render.wire import WorkerLimits
+from copyhold.policy.memory import MIB, SPARE_RENDER, Budget, Share, divide, needed
 
 log = structlog.get_logger("copyhold")
 

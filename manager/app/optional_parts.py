@@ -7,22 +7,22 @@ from typing import Any, Protocol
 
 from prometheus_client import CollectorRegistry
 
-from apis.kind import Kind, Parent
-from apis.meta import Key, Manifest
-from apis.values import value_class
-from manager.admission.server import Handler
-from manager.admission.webhooks import Place, WebhookScope
-from manager.controller.cache import Cache
-from manager.controller.status_loop import StatusLoop
-from manager.controller.triggers import Listeners
-from manager.election.elector import Elector
-from manager.kube.interfaces import Cluster
-from manager.reconcile.context import Observer, Reconciler
-from manager.reconcile.hooks import Prune
-from manager.reconcile.planning.plan_context import InstanceSource, PlanContext
-from manager.reconcile.state import ParentState
-from manager.render.helm.charts import Charts
-from policy.settings import ControllerSettings
+from copyhold.apis.kind import Kind, Parent
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.admission.server import Handler
+from copyhold.manager.admission.webhooks import Place, WebhookScope
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.status_loop import StatusLoop
+from copyhold.manager.controller.triggers import Listeners
+from copyhold.manager.election.elector import Elector
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.reconcile.context import Observer, Reconciler
+from copyhold.manager.reconcile.hooks import Prune
+from copyhold.manager.reconcile.planning.plan_context import InstanceSource, PlanContext
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.render.helm.charts import Charts
+from copyhold.policy.settings import ControllerSettings
 
 Sweep = Callable[[Collection[str]], Awaitable[int]]
 """Deletes what was stored for the parents whose UID is not among these. Returns the number of deleted objects."""

@@ -6,17 +6,17 @@ from datetime import datetime
 
 import structlog
 
-from apis.problems import Problem
-from manager.app.optional_parts import Sweep
-from manager.controller.cache import Cache
-from manager.controller.gc import sweep
-from manager.election.elector import Elector
-from manager.kube.interfaces import Cluster
-from manager.permits.controller import records
-from manager.permits.controller.context import Permits
-from manager.permits.signing.keys import Keyring
-from manager.permits.snapshot import secrets
-from manager.reconcile.planning.index import TargetIndex
+from copyhold.apis.problems import Problem
+from copyhold.manager.app.optional_parts import Sweep
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.gc import sweep
+from copyhold.manager.election.elector import Elector
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.permits.controller import records
+from copyhold.manager.permits.controller.context import Permits
+from copyhold.manager.permits.signing.keys import Keyring
+from copyhold.manager.permits.snapshot import secrets
+from copyhold.manager.reconcile.planning.index import TargetIndex
 
 log = structlog.get_logger("copyhold")
 

@@ -5,10 +5,10 @@ Only a ClusterRoleBinding grants that permission. Which ServiceAccounts it may i
 
 import structlog
 
-from apis.meta import PARENT_EXTRA, Manifest
-from apis.problems import Forbidden
-from manager.kube.interfaces import Cluster
-from manager.kube.permissions import is_allowed
+from copyhold.apis.meta import PARENT_EXTRA, Manifest
+from copyhold.apis.problems import Forbidden
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.kube.permissions import is_allowed
 
 log = structlog.get_logger("copyhold")
 

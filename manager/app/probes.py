@@ -7,12 +7,12 @@ from dataclasses import dataclass, field
 
 import structlog
 
-from apis.problems import Invalid
-from apis.reasons import Reason
-from manager.controller.informers import NOT_STARTED
-from manager.telemetry.health import Exposition, Health
-from manager.telemetry.metrics import CONTENT_TYPE, Metrics
-from policy.election.checks import LIVENESS, READINESS, Check, Findings, failures
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.controller.informers import NOT_STARTED
+from copyhold.manager.telemetry.health import Exposition, Health
+from copyhold.manager.telemetry.metrics import CONTENT_TYPE, Metrics
+from copyhold.policy.election.checks import LIVENESS, READINESS, Check, Findings, failures
 
 log = structlog.get_logger("copyhold")
 

@@ -7,19 +7,19 @@ from datetime import UTC, datetime
 
 import structlog
 
-from apis.kind import parents
-from apis.problems import Forbidden, Gone, Problem, Stale
-from apis.values import value_class
-from manager.election.elector import Elector, NoElection
-from manager.election.group import PART_OF, ElectionGroup
-from manager.election.liveness import alive
-from manager.kube.interfaces import Cluster
-from manager.kube.permissions import is_allowed
-from manager.kube.published_settings import ALL_KINDS, BINDINGS, NAME, controller_namespace, read_binding
-from manager.kube.resources import CONFIG_MAPS, LEASES
-from manager.transport.agent import VERSION
-from policy.published_settings import AFFECTED_KINDS, PublishedSettings
-from policy.settings import ControllerSettings
+from copyhold.apis.kind import parents
+from copyhold.apis.problems import Forbidden, Gone, Problem, Stale
+from copyhold.apis.values import value_class
+from copyhold.manager.election.elector import Elector, NoElection
+from copyhold.manager.election.group import PART_OF, ElectionGroup
+from copyhold.manager.election.liveness import alive
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.kube.permissions import is_allowed
+from copyhold.manager.kube.published_settings import ALL_KINDS, BINDINGS, NAME, controller_namespace, read_binding
+from copyhold.manager.kube.resources import CONFIG_MAPS, LEASES
+from copyhold.manager.transport.agent import VERSION
+from copyhold.policy.published_settings import AFFECTED_KINDS, PublishedSettings
+from copyhold.policy.settings import ControllerSettings
 
 log = structlog.get_logger("copyhold")
 

@@ -15,56 +15,56 @@ from typing import Any
 
 import structlog
 
-from apis.intent import Family
-from apis.kind import NATIVE, kinds
-from apis.meta import Manifest, Ref
-from apis.problems import Blocked, Forbidden, Problem
-from apis.reasons import Reason
-from manager.admission.lifetime import find_owners, installed_condition
-from manager.admission.serve import serve
-from manager.admission.status import WebhookStatus
-from manager.admission.sync import keep
-from manager.admission.webhooks import WebhookScope, WebhookSelection
-from manager.app import memory, preflight
-from manager.app.contact import Contact
-from manager.app.instrumentation import build_observer, request_observer
-from manager.app.leases import Leases
-from manager.app.optional_groups import optional_groups
-from manager.app.probes import Probes, serve_probes
-from manager.app.publisher import Publisher, settings_of
-from manager.app.restores import GuardedClient, RestoreGuard
-from manager.app.settings import Settings
-from manager.app.startup import Startup
-from manager.app.wiring import WiredController
-from manager.common.progress import ended
-from manager.controller.controller import TENANT_WORKERS, Controller
-from manager.controller.informers import NOT_STARTED
-from manager.election.elector import Elector as Holder
-from manager.election.elector import NoElection
-from manager.election.group import ElectionGroup
-from manager.kube.client import ApiCluster
-from manager.kube.clock import ServerTime
-from manager.kube.config import load
-from manager.kube.interfaces import Cluster
-from manager.kube.platform import with_platform
-from manager.kube.version import check_version
-from manager.permits.controller import events
-from manager.permits.controller.context import PermitObserver, Permits
-from manager.permits.notifications.notifier import Notifier
-from manager.permits.signing.keys import Keyring
-from manager.permits.webhook.handlers import handlers, template_reader
-from manager.render.coercion import Schemas
-from manager.render.helm.binary import HelmLimits
-from manager.render.helm.charts import Charts
-from manager.render.helm.pull.job import PullLimits
-from manager.render.pool import Renderer
-from manager.render.wire import WorkerLimits
-from manager.telemetry.events import Recorder
-from manager.telemetry.metrics import Metrics
-from manager.transport.client import URGENT
-from manager.transport.endpoint import Endpoint
-from policy.election.checks import Check
-from policy.memory import Budget
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import NATIVE, kinds
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.problems import Blocked, Forbidden, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.admission.lifetime import find_owners, installed_condition
+from copyhold.manager.admission.serve import serve
+from copyhold.manager.admission.status import WebhookStatus
+from copyhold.manager.admission.sync import keep
+from copyhold.manager.admission.webhooks import WebhookScope, WebhookSelection
+from copyhold.manager.app import memory, preflight
+from copyhold.manager.app.contact import Contact
+from copyhold.manager.app.instrumentation import build_observer, request_observer
+from copyhold.manager.app.leases import Leases
+from copyhold.manager.app.optional_groups import optional_groups
+from copyhold.manager.app.probes import Probes, serve_probes
+from copyhold.manager.app.publisher import Publisher, settings_of
+from copyhold.manager.app.restores import GuardedClient, RestoreGuard
+from copyhold.manager.app.settings import Settings
+from copyhold.manager.app.startup import Startup
+from copyhold.manager.app.wiring import WiredController
+from copyhold.manager.common.progress import ended
+from copyhold.manager.controller.controller import TENANT_WORKERS, Controller
+from copyhold.manager.controller.informers import NOT_STARTED
+from copyhold.manager.election.elector import Elector as Holder
+from copyhold.manager.election.elector import NoElection
+from copyhold.manager.election.group import ElectionGroup
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.clock import ServerTime
+from copyhold.manager.kube.config import load
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.kube.platform import with_platform
+from copyhold.manager.kube.version import check_version
+from copyhold.manager.permits.controller import events
+from copyhold.manager.permits.controller.context import PermitObserver, Permits
+from copyhold.manager.permits.notifications.notifier import Notifier
+from copyhold.manager.permits.signing.keys import Keyring
+from copyhold.manager.permits.webhook.handlers import handlers, template_reader
+from copyhold.manager.render.coercion import Schemas
+from copyhold.manager.render.helm.binary import HelmLimits
+from copyhold.manager.render.helm.charts import Charts
+from copyhold.manager.render.helm.pull.job import PullLimits
+from copyhold.manager.render.pool import Renderer
+from copyhold.manager.render.wire import WorkerLimits
+from copyhold.manager.telemetry.events import Recorder
+from copyhold.manager.telemetry.metrics import Metrics
+from copyhold.manager.transport.client import URGENT
+from copyhold.manager.transport.endpoint import Endpoint
+from copyhold.policy.election.checks import Check
+from copyhold.policy.memory import Budget
 
 log = structlog.get_logger("copyhold")
 

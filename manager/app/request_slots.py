@@ -9,7 +9,7 @@ from math import inf
 from time import monotonic
 from typing import NamedTuple
 
-from policy.fairness import may_exceed_pool
+from copyhold.policy.fairness import may_exceed_pool
 
 
 class Flow(NamedTuple):

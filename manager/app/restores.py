@@ -7,10 +7,10 @@ from typing import Any
 
 import structlog
 
-from apis.problems import Unavailable
-from manager.app.fair_client import FairClient
-from manager.transport.client import URGENT
-from manager.transport.endpoint import Endpoint, Response
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.app.fair_client import FairClient
+from copyhold.manager.transport.client import URGENT
+from copyhold.manager.transport.endpoint import Endpoint, Response
 
 log = structlog.get_logger("copyhold")
 

@@ -3,13 +3,13 @@
 import socket
 from dataclasses import field, replace
 
-from apis.intent import Family, Identity
-from apis.kind import NATIVE
-from apis.values import value_class
-from manager.admission.serve import Serving, serving
-from manager.app.environment import Switches
-from policy.election.leases import Terms
-from policy.settings import ControllerSettings
+from copyhold.apis.intent import Family, Identity
+from copyhold.apis.kind import NATIVE
+from copyhold.apis.values import value_class
+from copyhold.manager.admission.serve import Serving, serving
+from copyhold.manager.app.environment import Switches
+from copyhold.policy.election.leases import Terms
+from copyhold.policy.settings import ControllerSettings
 
 
 @value_class

@@ -9,7 +9,7 @@ from time import monotonic
 
 import structlog
 
-from apis.problems import Blocked, Conflict, Gone, Problem, Stale, Unavailable
+from copyhold.apis.problems import Blocked, Conflict, Gone, Problem, Stale, Unavailable
 
 log = structlog.get_logger("copyhold")
 

@@ -6,30 +6,30 @@ from functools import partial
 
 from prometheus_client import CollectorRegistry
 
-from apis.intent import Family
-from apis.kind import parents
-from apis.meta import Manifest
-from manager.admission.server import Handler
-from manager.admission.webhooks import Place, WebhookScope
-from manager.app.optional_parts import ControllerParts, OptionalGroups
-from manager.controller.cache import Cache
-from manager.controller.cache_sync import catch_up
-from manager.controller.triggers import Listeners
-from manager.election.elector import Elector
-from manager.kube.capabilities import CapabilityReader
-from manager.kube.interfaces import Cluster
-from manager.reconcile.context import Observer
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.render.helm.charts import Charts
-from manager.stakater import coexistence
-from manager.stakater.admission import hooks
-from manager.stakater.admission.handlers import handlers
-from manager.stakater.families import DROP_IN, LOOPS, InstanceReconciler, StatusLoops
-from manager.stakater.generated.store import RenderingStore, sweep_renderings
-from manager.stakater.library import library
-from manager.stakater.metrics import TemplateMetrics
-from manager.stakater.rendering import TemplateSource
-from manager.stakater.v1.hooks import HOOKS
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import parents
+from copyhold.apis.meta import Manifest
+from copyhold.manager.admission.server import Handler
+from copyhold.manager.admission.webhooks import Place, WebhookScope
+from copyhold.manager.app.optional_parts import ControllerParts, OptionalGroups
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.cache_sync import catch_up
+from copyhold.manager.controller.triggers import Listeners
+from copyhold.manager.election.elector import Elector
+from copyhold.manager.kube.capabilities import CapabilityReader
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.reconcile.context import Observer
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.render.helm.charts import Charts
+from copyhold.manager.stakater import coexistence
+from copyhold.manager.stakater.admission import hooks
+from copyhold.manager.stakater.admission.handlers import handlers
+from copyhold.manager.stakater.families import DROP_IN, LOOPS, InstanceReconciler, StatusLoops
+from copyhold.manager.stakater.generated.store import RenderingStore, sweep_renderings
+from copyhold.manager.stakater.library import library
+from copyhold.manager.stakater.metrics import TemplateMetrics
+from copyhold.manager.stakater.rendering import TemplateSource
+from copyhold.manager.stakater.v1.hooks import HOOKS
 
 
 class TemplateOperatorGroups(OptionalGroups):

@@ -6,32 +6,32 @@ from datetime import UTC, datetime
 from functools import partial
 from typing import Any
 
-from apis.copyhold.resourcepermit import KIND as PERMIT
-from apis.kind import Kind, parents
-from manager.app.optional_groups import optional_groups
-from manager.app.periodic import expiring_records, keeping_keys, sweeping
-from manager.controller.cache import Cache
-from manager.controller.controller import Controller, Extensions
-from manager.controller.generated_roles import GeneratedRoleLoop
-from manager.controller.status_loop import StatusLoop
-from manager.controller.tenant_status import TenantStatusLoop
-from manager.controller.triggers import Listeners
-from manager.election.elector import Elector, NoElection, ShardedElection
-from manager.kube.interfaces import Cluster
-from manager.permits.controller.context import Permits
-from manager.permits.controller.leftovers import LeftoverLoop
-from manager.permits.controller.reconciler import PermitReconciler
-from manager.permits.controller.revoke import revoke
-from manager.permits.controller.standby import PermitStandby
-from manager.permits.controller.template_status import PermitTemplateLoop
-from manager.reconcile.context import Observer, Reconciler
-from manager.reconcile.planning.plan_context import NO_UNIT
-from manager.reconcile.reconciler import ResourceReconciler
-from manager.render.coercion import Schemas
-from manager.render.helm.charts import Charts
-from manager.render.pool import Renderer
-from policy.settings import ControllerSettings
-from policy.tenancy import TenantSource
+from copyhold.apis.copyhold.resourcepermit import KIND as PERMIT
+from copyhold.apis.kind import Kind, parents
+from copyhold.manager.app.optional_groups import optional_groups
+from copyhold.manager.app.periodic import expiring_records, keeping_keys, sweeping
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.controller import Controller, Extensions
+from copyhold.manager.controller.generated_roles import GeneratedRoleLoop
+from copyhold.manager.controller.status_loop import StatusLoop
+from copyhold.manager.controller.tenant_status import TenantStatusLoop
+from copyhold.manager.controller.triggers import Listeners
+from copyhold.manager.election.elector import Elector, NoElection, ShardedElection
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.permits.controller.context import Permits
+from copyhold.manager.permits.controller.leftovers import LeftoverLoop
+from copyhold.manager.permits.controller.reconciler import PermitReconciler
+from copyhold.manager.permits.controller.revoke import revoke
+from copyhold.manager.permits.controller.standby import PermitStandby
+from copyhold.manager.permits.controller.template_status import PermitTemplateLoop
+from copyhold.manager.reconcile.context import Observer, Reconciler
+from copyhold.manager.reconcile.planning.plan_context import NO_UNIT
+from copyhold.manager.reconcile.reconciler import ResourceReconciler
+from copyhold.manager.render.coercion import Schemas
+from copyhold.manager.render.helm.charts import Charts
+from copyhold.manager.render.pool import Renderer
+from copyhold.policy.settings import ControllerSettings
+from copyhold.policy.tenancy import TenantSource
 
 
 class WiredController(Controller):

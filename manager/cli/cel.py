@@ -13,17 +13,17 @@ from typing import Any
 
 import click
 
-from apis.problems import Invalid
-from apis.values import value_class
-from manager.cli.common import plain
-from manager.common.yaml_writer import compact_yaml
-from manager.dryrun.files import STDIN, decode, parse_one, read_text
-from manager.dryrun.files import name_of as file_name
-from policy import cel
-from policy.cel import types
-from policy.cel.times import Duration, Timestamp, from_datetime, parse_duration, parse_timestamp
-from policy.cel.types import Type
-from policy.cel.values import UINT_MAX, Opaque, Optional, TypeValue, UInt, entries, name_of, normal
+from copyhold.apis.problems import Invalid
+from copyhold.apis.values import value_class
+from copyhold.manager.cli.common import plain
+from copyhold.manager.common.yaml_writer import compact_yaml
+from copyhold.manager.dryrun.files import STDIN, decode, parse_one, read_text
+from copyhold.manager.dryrun.files import name_of as file_name
+from copyhold.policy import cel
+from copyhold.policy.cel import types
+from copyhold.policy.cel.times import Duration, Timestamp, from_datetime, parse_duration, parse_timestamp
+from copyhold.policy.cel.types import Type
+from copyhold.policy.cel.values import UINT_MAX, Opaque, Optional, TypeValue, UInt, entries, name_of, normal
 
 LARGEST = 4_000_000  # maximum characters of a value with aliases expanded; an object has at most 1.5 MB
 SHOWN = 100  # characters of a line that an error shows

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator
 
 from rich.cells import cell_len
 
-from manager.cli.common import plain
+from copyhold.manager.cli.common import plain
 
 GAP = "   "
 

@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from manager.cli.apply.commands import apply, copy, delete, reconcile
-from manager.cli.common import (
+from copyhold.manager.cli.apply.commands import apply, copy, delete, reconcile
+from copyhold.manager.cli.common import (
     FILE,
     Commands,
     context_option,
@@ -25,10 +25,10 @@ from manager.cli.common import (
     say_warning,
     timeout_option,
 )
-from manager.cli.completion import completion
-from manager.cli.console_command import console
-from manager.cli.explain import explain
-from manager.cli.family_options import (
+from copyhold.manager.cli.completion import completion
+from copyhold.manager.cli.console_command import console
+from copyhold.manager.cli.explain import explain
+from copyhold.manager.cli.family_options import (
     chart_addresses_option,
     digest_mismatch_option,
     family_option,
@@ -38,23 +38,23 @@ from manager.cli.family_options import (
     template_v2_account_option,
     tenants_option,
 )
-from manager.cli.impersonation_option import impersonation_option
-from manager.cli.import_capsule import import_
-from manager.cli.init import init
-from manager.cli.permit.main import permit
-from manager.cli.plan import plan
-from manager.cli.rbac import rbac
-from manager.cli.release import release
-from manager.cli.render import render
-from manager.cli.rollout import rollout
-from manager.cli.run import run
-from manager.cli.schemas import schemas
-from manager.cli.settings_flags import with_settings
-from manager.cli.status.commands import confirm, status
-from manager.cli.uninstall import uninstall
+from copyhold.manager.cli.impersonation_option import impersonation_option
+from copyhold.manager.cli.import_capsule import import_
+from copyhold.manager.cli.init import init
+from copyhold.manager.cli.permit.main import permit
+from copyhold.manager.cli.plan import plan
+from copyhold.manager.cli.rbac import rbac
+from copyhold.manager.cli.release import release
+from copyhold.manager.cli.render import render
+from copyhold.manager.cli.rollout import rollout
+from copyhold.manager.cli.run import run
+from copyhold.manager.cli.schemas import schemas
+from copyhold.manager.cli.settings_flags import with_settings
+from copyhold.manager.cli.status.commands import confirm, status
+from copyhold.manager.cli.uninstall import uninstall
 
 if TYPE_CHECKING:
-    from policy.settings import ControllerSettings
+    from copyhold.policy.settings import ControllerSettings
 
 
 def own_version() -> str:
@@ -112,9 +112,9 @@ def crds(groups: tuple[str, ...]) -> int:
       copyhold crds | kubectl apply --server-side -f -
       copyhold crds templates.stakater.com
     """
-    from apis.crd import crd
-    from apis.kind import EVERY, kinds
-    from manager.common.yaml_writer import compact_yaml
+    from copyhold.apis.crd import crd
+    from copyhold.apis.kind import EVERY, kinds
+    from copyhold.manager.common.yaml_writer import compact_yaml
 
     known = {kind.group for kind in kinds(EVERY)}
     unknown = sorted(set(groups) - known)
@@ -190,9 +190,9 @@ def up(**given: Any) -> int:
       1  an error
       2  wrong usage
     """
-    from manager.cli.up import UpSettings
-    from manager.cli.up import up as work
-    from manager.telemetry.log import configure
+    from copyhold.manager.cli.up import UpSettings
+    from copyhold.manager.cli.up import up as work
+    from copyhold.manager.telemetry.log import configure
 
     configure("error")
     return in_loop(work(UpSettings(**given)))
@@ -256,11 +256,11 @@ def test(
       1  a step failed
       2  wrong usage, or a folder or an expect.yaml is invalid
     """
-    from manager.admission.serve import serving
-    from manager.app.local_webhook import LOOPBACK
-    from manager.cli.test import read_all, run_examples
-    from manager.client.examples.runner import ExampleOptions
-    from manager.telemetry.log import configure
+    from copyhold.manager.admission.serve import serving
+    from copyhold.manager.app.local_webhook import LOOPBACK
+    from copyhold.manager.cli.test import read_all, run_examples
+    from copyhold.manager.client.examples.runner import ExampleOptions
+    from copyhold.manager.telemetry.log import configure
 
     configure("error")
     examples = read_all(folders)
@@ -303,8 +303,8 @@ def cel(expression: str, assignments: tuple[str, ...], declarations: tuple[str, 
       1  the evaluation failed, or exceeded the cost limit
       2  the expression does not compile, or wrong usage
     """
-    from manager.cli.cel import answer, complaint, failure, parse_variables, serialize, to_document
-    from policy import cel as language
+    from copyhold.manager.cli.cel import answer, complaint, failure, parse_variables, serialize, to_document
+    from copyhold.policy import cel as language
 
     def failed(error: language.CelError, code: int) -> int:
         for line in complaint(error, expression):

@@ -18,13 +18,13 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from apis.problems import Problem
-from manager.cli.help_sections import ControllerOption, Sectioned
-from manager.cli.kubectl_syntax import command_first, in_click_syntax
-from manager.cli.outage import error_lines
-from manager.common.frontends import MANAGER as MANAGER
-from manager.common.frontends import plain as plain
-from policy.defaults import MAX_TENANT_TARGETS
+from copyhold.apis.problems import Problem
+from copyhold.manager.cli.help_sections import ControllerOption, Sectioned
+from copyhold.manager.cli.kubectl_syntax import command_first, in_click_syntax
+from copyhold.manager.cli.outage import error_lines
+from copyhold.manager.common.frontends import MANAGER as MANAGER
+from copyhold.manager.common.frontends import plain as plain
+from copyhold.policy.defaults import MAX_TENANT_TARGETS
 
 if TYPE_CHECKING:
     from asyncio import TimerHandle
@@ -33,9 +33,9 @@ if TYPE_CHECKING:
     from rich.status import Status
     from rich.text import Text
 
-    from apis.intent import Identity
-    from manager.kube.client import ApiCluster, Heard
-    from manager.transport.endpoint import Endpoint
+    from copyhold.apis.intent import Identity
+    from copyhold.manager.kube.client import ApiCluster, Heard
+    from copyhold.manager.transport.endpoint import Endpoint
 
 
 ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
@@ -57,7 +57,7 @@ FILE = click.Path(readable=False, allow_dash=True)
 
 def console_url(text: str) -> str:
     """The address of a shared console, in the form in which a browser sends it as `Origin`."""
-    from manager.transport.proxy import PORTS, authority, is_loopback, parse_url
+    from copyhold.manager.transport.proxy import PORTS, authority, is_loopback, parse_url
 
     url = parse_url(text)
     if url is None or not (url.scheme == "https" or (url.scheme == "http" and is_loopback(url.host))):
@@ -69,7 +69,7 @@ def console_url(text: str) -> str:
 
 def account(text: str) -> Identity:
     """A ServiceAccount as NAMESPACE/NAME."""
-    from apis.intent import Identity
+    from copyhold.apis.intent import Identity
 
     namespace, _, name = text.partition("/")
     if not (namespace and name) or "/" in name:
@@ -185,7 +185,7 @@ def file_options(more_help: str = "") -> Callable[[Callable[..., None]], Callabl
     def decorate(command: Callable[..., None]) -> Callable[..., None]:
         @wraps(command)
         def with_paths(paths: tuple[str, ...], kustomize: tuple[str, ...], **given: Any) -> None:
-            from manager.dryrun.kustomize import kustomizations_in
+            from copyhold.manager.dryrun.kustomize import kustomizations_in
 
             for folder in kustomize:
                 if not (folder and kustomizations_in(Path(folder))):
@@ -210,7 +210,7 @@ class Duration(click.FloatRange):
         try:
             number = float(value)
         except ValueError:
-            from apis.copyhold.duration import seconds
+            from copyhold.apis.copyhold.duration import seconds
 
             try:
                 number = seconds(f"{value}s" if value[-1:].isdigit() else value)
@@ -425,8 +425,8 @@ async def load_endpoint(
     kubeconfig: str | None, context: str | None, *, user: str | None = None, groups: tuple[str, ...] = (), allow_as: bool = False
 ) -> Endpoint:
     """The server of a kubeconfig, with the impersonation of `user`, or else of `--as`. Raises Invalid and Unavailable."""
-    from manager.kube.config import load
-    from manager.transport.endpoint import As
+    from copyhold.manager.kube.config import load
+    from copyhold.manager.transport.endpoint import As
 
     if user is None:
         user, groups = impersonation()
@@ -454,11 +454,11 @@ async def connect(
 
     `allow_as` accepts a kubeconfig user with `as`; see `load`. `warn` replaces `say_warning` for the API server's warnings.
     """
-    from manager.kube.client import ApiCluster
-    from manager.kube.impersonated import ImpersonatedCluster
-    from manager.kube.version import check_version
-    from manager.transport.client import Client
-    from manager.transport.endpoint import As
+    from copyhold.manager.kube.client import ApiCluster
+    from copyhold.manager.kube.impersonated import ImpersonatedCluster
+    from copyhold.manager.kube.version import check_version
+    from copyhold.manager.transport.client import Client
+    from copyhold.manager.transport.endpoint import As
 
     endpoint = await load_endpoint(kubeconfig, context, user=user, groups=groups, allow_as=allow_as)
     patience = min(PATIENCE, endpoint.request_timeout or PATIENCE)  # as in kubectl, the limit includes the retries

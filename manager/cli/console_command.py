@@ -9,7 +9,7 @@ from typing import Any
 import click
 from click.core import ParameterSource
 
-from manager.cli.common import cluster_options, console_url, failing_plainly, impersonation, in_loop
+from copyhold.manager.cli.common import cluster_options, console_url, failing_plainly, impersonation, in_loop
 
 REQUIRED = ("oidc_issuer", "oidc_client_id", "external_url")
 """The options that are required for a shared console."""
@@ -97,8 +97,8 @@ def console(**options: Any) -> int:
       1  an error
       2  wrong usage
     """
-    from manager.cli.signals import until_signal
-    from manager.telemetry.log import configure
+    from copyhold.manager.cli.signals import until_signal
+    from copyhold.manager.telemetry.log import configure
 
     source = click.get_current_context().get_parameter_source
     given = [name for name in REQUIRED + OPTIONAL if source(name) is not ParameterSource.DEFAULT]
@@ -122,10 +122,10 @@ def _flags(names: Sequence[str]) -> str:
 async def _serve_local(options: dict[str, Any]) -> None:
     import asyncio
 
-    from manager.cli.common import load_endpoint, say
-    from manager.cli.controller_settings import find_controllers
-    from manager.client.web.server import serving
-    from manager.client.web.viewer import Viewer
+    from copyhold.manager.cli.common import load_endpoint, say
+    from copyhold.manager.cli.controller_settings import find_controllers
+    from copyhold.manager.client.web.server import serving
+    from copyhold.manager.client.web.viewer import Viewer
 
     endpoint = await load_endpoint(options["kubeconfig"], options["context"], allow_as=True)
     viewer = Viewer(endpoint, options["namespaces"], options["keys_namespace"])
@@ -143,12 +143,12 @@ async def _serve_shared(options: dict[str, Any]) -> None:
 
     import structlog
 
-    from apis.problems import Unavailable
-    from manager.client.web.oidc import OidcClient
-    from manager.client.web.server import listen, serving_shared
-    from manager.client.web.sessions import Sessions
-    from manager.client.web.sign_in import CALLBACK, SignIn
-    from manager.kube.config import load_server
+    from copyhold.apis.problems import Unavailable
+    from copyhold.manager.client.web.oidc import OidcClient
+    from copyhold.manager.client.web.server import listen, serving_shared
+    from copyhold.manager.client.web.sessions import Sessions
+    from copyhold.manager.client.web.sign_in import CALLBACK, SignIn
+    from copyhold.manager.kube.config import load_server
 
     client = OidcClient(
         issuer=options["oidc_issuer"],

@@ -5,14 +5,14 @@ from typing import Any
 
 from pydantic.alias_generators import to_camel
 
-from apis.problems import Forbidden, Gone, Invalid
-from manager.cli.common import say
-from manager.kube.interfaces import Cluster, ClusterReader
-from manager.kube.platform import with_platform
-from manager.kube.published_settings import NAME, controller_account, controller_namespace, read_binding, read_settings
-from manager.transport.agent import VERSION
-from policy.published_settings import PublishedSettings, combine
-from policy.settings import ControllerSettings
+from copyhold.apis.problems import Forbidden, Gone, Invalid
+from copyhold.manager.cli.common import say
+from copyhold.manager.kube.interfaces import Cluster, ClusterReader
+from copyhold.manager.kube.platform import with_platform
+from copyhold.manager.kube.published_settings import NAME, controller_account, controller_namespace, read_binding, read_settings
+from copyhold.manager.transport.agent import VERSION
+from copyhold.policy.published_settings import PublishedSettings, combine
+from copyhold.policy.settings import ControllerSettings
 
 
 async def controller_settings(cluster: Cluster, settings: ControllerSettings) -> ControllerSettings:

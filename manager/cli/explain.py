@@ -8,16 +8,16 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from manager.cli.common import Progress, failing_plainly, in_loop, plain, say
-from manager.cli.help_sections import Sectioned
-from manager.cli.plan_sources import PlanSources, looking, source_options
-from policy.kube.deep_json import expanded
+from copyhold.manager.cli.common import Progress, failing_plainly, in_loop, plain, say
+from copyhold.manager.cli.help_sections import Sectioned
+from copyhold.manager.cli.plan_sources import PlanSources, looking, source_options
+from copyhold.policy.kube.deep_json import expanded
 
 if TYPE_CHECKING:
-    from apis.meta import Manifest
-    from apis.record import Record
-    from manager.client.inspect.explain import Explanation, ParentClaim
-    from manager.client.inspect.planner import Planner
+    from copyhold.apis.meta import Manifest
+    from copyhold.apis.record import Record
+    from copyhold.manager.client.inspect.explain import Explanation, ParentClaim
+    from copyhold.manager.client.inspect.planner import Planner
 
 SHOWN = 5
 """The maximum number of fields that are listed for one parameter."""
@@ -58,8 +58,8 @@ def explain(place: str, output: str, word: str, field: str, **given: Any) -> int
       1  an error, or the object or the field does not exist and is not rendered
       2  wrong usage
     """
-    from manager.client.inspect.explain import explain as ask
-    from manager.common.yaml_writer import compact_yaml
+    from copyhold.manager.client.inspect.explain import explain as ask
+    from copyhold.manager.common.yaml_writer import compact_yaml
 
     sources = PlanSources(files_namespace=place, **given)
 
@@ -83,7 +83,7 @@ def explain(place: str, output: str, word: str, field: str, **given: Any) -> int
 
 
 async def _warn_of_outage(planner: Planner) -> None:
-    from manager.client.overview.controller_health import Health, read_health
+    from copyhold.manager.client.overview.controller_health import Health, read_health
 
     controller = await read_health(planner.reader, planner.now)
     if controller.health is Health.DOWN and controller.version:  # otherwise a note says that its settings are unknown
@@ -96,8 +96,8 @@ async def _warn_of_outage(planner: Planner) -> None:
 
 def lines(found: Explanation) -> Iterator[str]:
     """Format an explanation as lines of text."""
-    from manager.cli.explain_removals import removal_rows
-    from policy.plan.messages.failures import located
+    from copyhold.manager.cli.explain_removals import removal_rows
+    from copyhold.policy.plan.messages.failures import located
 
     yield str(found.key) if found.there else f"{found.key} (does not exist)"
     if found.field and found.there:
@@ -125,8 +125,8 @@ def lines(found: Explanation) -> Iterator[str]:
 
 
 def _claim_lines(claim: ParentClaim, field: bool) -> Iterator[str]:
-    from apis.record import SHARED
-    from manager.client.inspect.influence import Effect
+    from copyhold.apis.record import SHARED
+    from copyhold.manager.client.inspect.influence import Effect
 
     record = claim.record
     words = [claim.mark or ("would create it" if claim.sources and record is None else "not managed")]
@@ -163,7 +163,7 @@ def _more(count: int) -> str:
 
 
 def _target_lines(found: Explanation) -> Iterator[str]:
-    from manager.client.inspect.explain import cordon_note
+    from copyhold.manager.client.inspect.explain import cordon_note
 
     assert found.parent is not None  # noqa: S101 - only called for a parent
     for condition in found.parent.status.get("conditions") or ():
@@ -189,7 +189,7 @@ def _row(head: str, text: str) -> str:
 
 def document(found: Explanation) -> Manifest:
     """The explanation as an `explain.copyhold.dev/v1` document. Fields are never removed from it; empty ones are omitted."""
-    from manager.cli.plan_output.structured import omission_document
+    from copyhold.manager.cli.plan_output.structured import omission_document
 
     return _without_empty(
         apiVersion="explain.copyhold.dev/v1",
@@ -212,7 +212,7 @@ def document(found: Explanation) -> Manifest:
 
 
 def _claim_document(claim: ParentClaim) -> Manifest:
-    from manager.cli.explain_removals import removal_document
+    from copyhold.manager.cli.explain_removals import removal_document
 
     problem = claim.problem
     return _without_empty(

@@ -2,11 +2,11 @@
 
 from collections.abc import Iterator, Sequence
 
-from apis.meta import Manifest
-from apis.problems import Problem
-from manager.cli.plan_output.targets import when
-from manager.client.inspect.removals import Removal
-from policy.plan.decide import Verb
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Problem
+from copyhold.manager.cli.plan_output.targets import when
+from copyhold.manager.client.inspect.removals import Removal
+from copyhold.policy.plan.decide import Verb
 
 RESULTS = {
     Verb.REMOVE: "the object is deleted",

@@ -8,23 +8,23 @@ from typing import TYPE_CHECKING
 
 import click
 
-from manager.cli.common import FILE, account
-from manager.cli.help_sections import ControllerOption
-from policy.defaults import TEMPLATE_STEPS
+from copyhold.manager.cli.common import FILE, account
+from copyhold.manager.cli.help_sections import ControllerOption
+from copyhold.policy.defaults import TEMPLATE_STEPS
 
 if TYPE_CHECKING:
-    from apis.intent import Family
-    from apis.kind import Kind
-    from policy.chart_addresses import Network
-    from policy.tenancy import TenantSource
+    from copyhold.apis.intent import Family
+    from copyhold.apis.kind import Kind
+    from copyhold.policy.chart_addresses import Network
+    from copyhold.policy.tenancy import TenantSource
 
 FAMILIES = ("stakater-legacy", "stakater-v1", "stakater-v2")
 """The values of `apis.intent.Family` that can be enabled. That module is too slow to import for `--help`."""
 
 
 def _families(_context: click.Context, _param: click.Parameter, words: tuple[str, ...]) -> frozenset[Family]:
-    from apis.intent import Family
-    from apis.kind import NATIVE
+    from copyhold.apis.intent import Family
+    from copyhold.apis.kind import NATIVE
 
     return NATIVE | {Family(word) for word in words}
 
@@ -38,7 +38,7 @@ def _networks(context: click.Context, param: click.Parameter, words: tuple[str, 
 
 def _tenants(_context: click.Context, _param: click.Parameter, word: str | None) -> TenantSource | None:
     """Return None without the flag, so that an example folder can choose the source of Tenants."""
-    from policy.tenancy import TenantSource
+    from copyhold.policy.tenancy import TenantSource
 
     return TenantSource(word) if word else None
 
@@ -127,7 +127,7 @@ def resolve_kinds(words: Iterable[str], families: frozenset[Family]) -> frozense
 
     A word is an API group, or a kind, plural or short name with an optional `.GROUP`.
     """
-    from apis.kind import parents
+    from copyhold.apis.kind import parents
 
     known = _kinds_by_name(families)
     unknown = [word for word in words if word.lower() not in known]
@@ -138,7 +138,7 @@ def resolve_kinds(words: Iterable[str], families: frozenset[Family]) -> frozense
 
 
 def _kinds_by_name(families: frozenset[Family]) -> Mapping[str, list[Kind]]:
-    from apis.kind import parents
+    from copyhold.apis.kind import parents
 
     known: dict[str, list[Kind]] = {}
     for kind in parents(families):

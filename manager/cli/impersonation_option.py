@@ -4,15 +4,15 @@ import re
 
 import click
 
-from manager.cli.help_sections import ControllerOption
-from policy.defaults import IMPERSONATION
+from copyhold.manager.cli.help_sections import ControllerOption
+from copyhold.policy.defaults import IMPERSONATION
 
 EVERY = "*/*"
 
 
 def _entries(_context: click.Context, _param: click.Parameter, entries: tuple[str, ...]) -> tuple[str, ...]:
     """The value of `Accounts.impersonation`, which is empty without a limit."""
-    from policy.published_settings import IMPERSONATION_ENTRY
+    from copyhold.policy.published_settings import IMPERSONATION_ENTRY
 
     for entry in entries:
         if entry != EVERY and not re.fullmatch(IMPERSONATION_ENTRY, entry):

@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from apis.values import value_class
-from manager.cli.common import (
+from copyhold.apis.values import value_class
+from copyhold.manager.cli.common import (
     Group,
     account,
     cluster_options,
@@ -24,10 +24,10 @@ from manager.cli.common import (
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from apis.intent import Identity
-    from manager.dryrun.manifests import Found
-    from manager.kube.interfaces import Resource
-    from manager.render.pool import Renderer
+    from copyhold.apis.intent import Identity
+    from copyhold.manager.dryrun.manifests import Found
+    from copyhold.manager.kube.interfaces import Resource
+    from copyhold.manager.render.pool import Renderer
 
 
 @click.group("import", cls=Group)
@@ -102,7 +102,7 @@ def capsule(names: tuple[str, ...], hand_over: tuple[str, ...], **given: Any) ->
       1  a field cannot be converted, the hand-over was refused or has stopped, or an error
       2  wrong usage
     """
-    from manager.render.pool import Renderer
+    from copyhold.manager.render.pool import Renderer
 
     options = _Options(names=hand_over + names, hand_over=bool(hand_over), **given)
     if hand_over and (options.rbac or options.rbac_only):
@@ -125,8 +125,8 @@ def _warn(message: str) -> None:
 
 
 async def _convert(options: _Options, renderer: Renderer) -> int:
-    from manager.client.capsule.documents import import_all
-    from manager.common.yaml_writer import to_yaml
+    from copyhold.manager.client.capsule.documents import import_all
+    from copyhold.manager.common.yaml_writer import to_yaml
 
     found, served = await _read(options)
     result = await import_all(found, options.service_account, renderer, served)
@@ -143,11 +143,11 @@ async def _convert(options: _Options, renderer: Renderer) -> int:
 
 async def _read(options: _Options) -> tuple[Sequence[Found], Sequence[Resource]]:
     """The objects to convert, and the known kinds if RBAC objects are to be printed."""
-    from manager.client.capsule import replications
-    from manager.client.inspect.inputs import check_served
-    from manager.dryrun.builtin_kinds import well_known
-    from manager.dryrun.folder import declared_kinds, is_crd
-    from manager.dryrun.manifests import Found, read
+    from copyhold.manager.client.capsule import replications
+    from copyhold.manager.client.inspect.inputs import check_served
+    from copyhold.manager.dryrun.builtin_kinds import well_known
+    from copyhold.manager.dryrun.folder import declared_kinds, is_crd
+    from copyhold.manager.dryrun.manifests import Found, read
 
     rbac = options.rbac or options.rbac_only
     if options.paths:
@@ -165,11 +165,11 @@ async def _read(options: _Options) -> tuple[Sequence[Found], Sequence[Resource]]
 
 
 async def _hand_over(options: _Options, renderer: Renderer) -> int:
-    from apis.kind import Parent
-    from manager.client.capsule.hand_over import HandOver
-    from manager.client.capsule.replications import named
-    from manager.client.inspect.inputs import copyhold_objects
-    from manager.dryrun.manifests import read
+    from copyhold.apis.kind import Parent
+    from copyhold.manager.client.capsule.hand_over import HandOver
+    from copyhold.manager.client.capsule.replications import named
+    from copyhold.manager.client.inspect.inputs import copyhold_objects
+    from copyhold.manager.dryrun.manifests import read
 
     names = [named(name, options.namespace) for name in options.names]
     edited = [Parent(kind, item.manifest) for item, kind in copyhold_objects(read(options.paths))]

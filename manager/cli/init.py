@@ -4,8 +4,8 @@ from pathlib import Path
 
 import click
 
-from manager.cli.common import failing_plainly, plain
-from manager.client.examples import catalog
+from copyhold.manager.cli.common import failing_plainly, plain
+from copyhold.manager.client.examples import catalog
 
 
 def _complete(_context: click.Context, _param: click.Parameter, start: str) -> list[str]:

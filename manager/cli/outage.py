@@ -8,13 +8,13 @@ from typing import TYPE_CHECKING
 
 import click
 
-from apis.problems import Problem, Unavailable
+from copyhold.apis.problems import Problem, Unavailable
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from manager.kube.clock import ServerTime
-    from manager.kube.interfaces import ClusterReader
+    from copyhold.manager.kube.clock import ServerTime
+    from copyhold.manager.kube.interfaces import ClusterReader
 
 _REPORTED = f"{__name__}.reported"
 _EFFECT = "nothing is applied or revoked until it runs"
@@ -22,15 +22,15 @@ _EFFECT = "nothing is applied or revoked until it runs"
 
 def server_time() -> ServerTime:
     """A clock for `connect`. With a wrong local clock, current Leases would look expired."""
-    from manager.kube.clock import ServerTime
+    from copyhold.manager.kube.clock import ServerTime
 
     return ServerTime(lambda: datetime.now(UTC), time.monotonic)
 
 
 async def warn_of_outage(reader: ClusterReader, now: Callable[[], datetime]) -> None:
     """Print a warning if the controller is known to be down. The command continues, because the controller may be starting."""
-    from manager.cli.common import say
-    from manager.client.overview.controller_health import Health, read_health
+    from copyhold.manager.cli.common import say
+    from copyhold.manager.client.overview.controller_health import Health, read_health
 
     try:
         controller = await read_health(reader, now())
@@ -46,7 +46,7 @@ async def warn_of_outage(reader: ClusterReader, now: Callable[[], datetime]) -> 
 
 def error_lines(problem: Problem) -> list[str]:
     """The text of an error. If Copyhold's own webhook has failed, the controller comes first."""
-    from apis.meta import GROUP
+    from copyhold.apis.meta import GROUP
 
     call = problem.failed_call if isinstance(problem, Unavailable) else None
     if call is None or not call.webhook.endswith(f".{GROUP}"):

@@ -10,10 +10,10 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import click
 
-from apis.problems import Invalid, Problem
-from apis.reasons import Reason
-from manager.cli.apply.options import verbose_option
-from manager.cli.common import (
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.cli.apply.options import verbose_option
+from copyhold.manager.cli.common import (
     Progress,
     Strict,
     failing_plainly,
@@ -21,11 +21,11 @@ from manager.cli.common import (
     put,
     say,
 )
-from manager.cli.plan_sources import PlanSources, files_namespace_option, looking, source_options, validate_option
-from policy.kube.deep_json import expanded
+from copyhold.manager.cli.plan_sources import PlanSources, files_namespace_option, looking, source_options, validate_option
+from copyhold.policy.kube.deep_json import expanded
 
 if TYPE_CHECKING:
-    from manager.client.inspect.plan_report import Claims, Omission, PlanReport
+    from copyhold.manager.client.inspect.plan_report import Claims, Omission, PlanReport
 
 
 class Planned(NamedTuple):
@@ -82,13 +82,13 @@ def plan(output: str, verbose: bool, names: tuple[str, ...], **given: Any) -> in
     omissions: list[Omission] = []
     view = PlanSources(**given)
     if view.offline and output == "text":
-        from manager.cli.plan_output.text import OFFLINE
+        from copyhold.manager.cli.plan_output.text import OFFLINE
 
         put([(OFFLINE, "yellow")])  # before the notes about the files
     try:
         planned = plan_with_progress(view, names, omissions.append)
     except Problem as problem:
-        from manager.cli.plan_output import markdown, structured
+        from copyhold.manager.cli.plan_output import markdown, structured
 
         for omission in omissions:  # they may be the cause
             say(f"copyhold: note: {omission.message}")
@@ -101,8 +101,8 @@ def plan(output: str, verbose: bool, names: tuple[str, ...], **given: Any) -> in
 
 
 def _report(planned: Planned, omissions: Sequence[Omission], output: str, *, offline: bool, verbose: bool) -> int:
-    from manager.cli.plan_output import markdown, structured, text
-    from manager.client.inspect.plan_report import exit_code
+    from copyhold.manager.cli.plan_output import markdown, structured, text
+    from copyhold.manager.client.inspect.plan_report import exit_code
 
     reports, claims = planned
     if output == "text":
@@ -115,7 +115,7 @@ def _report(planned: Planned, omissions: Sequence[Omission], output: str, *, off
 
 
 def _print(document: dict[str, Any], output: str) -> None:
-    from manager.common.yaml_writer import compact_yaml
+    from copyhold.manager.common.yaml_writer import compact_yaml
 
     if output == "json":
         click.echo(json.dumps(document, indent=2, ensure_ascii=False, default=expanded))
@@ -141,11 +141,11 @@ async def run_plan(
 ) -> Planned:
     """The plan of each parent in the files, in the cluster, or in both. Raises problems."""
     async with looking(view, progress, needs_parent=True) as planner:
-        from manager.client.inspect.claims import claims_deleted_by_user, with_claims
-        from manager.client.inspect.effects import only_effects
-        from manager.client.inspect.order_risks import with_order_risks
-        from manager.client.inspect.plan import plan as make
-        from manager.client.inspect.restarts import with_restarts
+        from copyhold.manager.client.inspect.claims import claims_deleted_by_user, with_claims
+        from copyhold.manager.client.inspect.effects import only_effects
+        from copyhold.manager.client.inspect.order_risks import with_order_risks
+        from copyhold.manager.client.inspect.plan import plan as make
+        from copyhold.manager.client.inspect.restarts import with_restarts
 
         planner = replace(planner, omit=omit)
         reports = await with_order_risks(planner, await make(planner, names))

@@ -13,9 +13,9 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from apis.problems import Invalid
-from apis.reasons import Reason
-from manager.cli.common import (
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.cli.common import (
     Misused,
     allowed_accounts_option,
     cluster_options,
@@ -27,7 +27,7 @@ from manager.cli.common import (
     say,
     tenant_targets_option,
 )
-from manager.cli.family_options import (
+from copyhold.manager.cli.family_options import (
     assumed_family_option,
     chart_addresses_option,
     digest_mismatch_option,
@@ -37,19 +37,19 @@ from manager.cli.family_options import (
     template_v2_account_option,
     tenants_option,
 )
-from manager.cli.impersonation_option import impersonation_option
-from manager.cli.platform_options import platform_option
-from manager.cli.settings_flags import with_settings
-from manager.render.wire import WorkerLimits
+from copyhold.manager.cli.impersonation_option import impersonation_option
+from copyhold.manager.cli.platform_options import platform_option
+from copyhold.manager.cli.settings_flags import with_settings
+from copyhold.manager.render.wire import WorkerLimits
 
 if TYPE_CHECKING:
-    from manager.client.inspect.plan import Planner
-    from manager.dryrun.manifests import Found
-    from manager.kube.client import ApiCluster
-    from manager.kube.interfaces import Cluster, ClusterReader, Resource
-    from manager.render.pool import Renderer
-    from policy.settings import ControllerSettings
-    from policy.tenancy import TenantSource
+    from copyhold.manager.client.inspect.plan import Planner
+    from copyhold.manager.dryrun.manifests import Found
+    from copyhold.manager.kube.client import ApiCluster
+    from copyhold.manager.kube.interfaces import Cluster, ClusterReader, Resource
+    from copyhold.manager.render.pool import Renderer
+    from copyhold.policy.settings import ControllerSettings
+    from copyhold.policy.tenancy import TenantSource
 
 files_option = file_options(
     "With a cluster, the objects in the files, including sources and items, count as if they were applied."
@@ -98,7 +98,7 @@ def source_options(command: Callable[..., None]) -> Callable[..., None]:
 
 
 def _assumed_settings() -> ControllerSettings:
-    from policy.settings import assumed_settings
+    from copyhold.policy.settings import assumed_settings
 
     return assumed_settings()
 
@@ -118,7 +118,7 @@ class PlanSources:
 
     async def with_settings_of(self, cluster: Cluster) -> PlanSources:
         """These options, with the controller's value of each setting that no flag has set. Raises Unavailable."""
-        from manager.cli.controller_settings import controller_settings
+        from copyhold.manager.cli.controller_settings import controller_settings
 
         unknown = self.controller.with_defaults(impersonation=())  # only the controller knows the roles of its cluster
         return replace(self, controller=await controller_settings(cluster, unknown))
@@ -126,9 +126,9 @@ class PlanSources:
     @property
     def settings(self) -> ControllerSettings:
         """The settings to plan with. An example folder can add some, and rendering from files needs no ServiceAccount."""
-        from apis.intent import Identity
-        from manager.client.examples.load import example_accounts, example_tenants
-        from policy.account import by_family
+        from copyhold.apis.intent import Identity
+        from copyhold.manager.client.examples.load import example_accounts, example_tenants
+        from copyhold.policy.account import by_family
 
         unused = Identity("default", "default") if self.render_only and self.offline else None
         accounts = by_family(unused, unused) | example_accounts(self.paths)
@@ -154,7 +154,7 @@ async def looking(view: PlanSources, progress: Callable[[str], None], *, needs_p
     """A planner for the files, the cluster, or both. Raises problems."""
     import asyncio
 
-    from manager.render.pool import Renderer
+    from copyhold.manager.render.pool import Renderer
 
     found = read_objects(view, needs_parent=needs_parent)
     async with AsyncExitStack() as stack:
@@ -168,7 +168,7 @@ async def looking(view: PlanSources, progress: Callable[[str], None], *, needs_p
         stack.push_async_callback(renderer.close)
         if needs_parent:
             # The start of the worker and the import of the planner take about equally long.
-            await asyncio.gather(renderer.warm(), asyncio.to_thread(import_module, "manager.client.inspect.plan"))
+            await asyncio.gather(renderer.warm(), asyncio.to_thread(import_module, "copyhold.manager.client.inspect.plan"))
             _note_ignored_tenants(found, view.settings.tenants)
             await _check_permit_templates(found, renderer)
         yield replace(await _planner(view, found, cluster, renderer, stack), progress=progress)
@@ -177,19 +177,19 @@ async def looking(view: PlanSources, progress: Callable[[str], None], *, needs_p
 async def _planner(
     view: PlanSources, found: list[Found], cluster: ApiCluster | None, renderer: Renderer, stack: AsyncExitStack
 ) -> Planner:
-    from manager.client.inspect.inputs import check_enabled, parent_names
-    from manager.client.inspect.plan import Planner
-    from manager.dryrun.deletions import Deletions, without_objects
-    from manager.dryrun.folder import Folder, openapi
-    from manager.dryrun.listed_targets import ListedTargets
-    from manager.dryrun.overlay import Overlay
-    from manager.dryrun.partial_change import GivenObjects
-    from manager.dryrun.preview import DryRun, OfflinePreview, Previewer, no_preview
-    from manager.dryrun.validation import Validating
-    from manager.kube.capabilities import CapabilityReader
-    from manager.render.coercion import Schemas
-    from manager.render.helm.charts import Charts
-    from manager.stakater.generated.store import RenderingStore
+    from copyhold.manager.client.inspect.inputs import check_enabled, parent_names
+    from copyhold.manager.client.inspect.plan import Planner
+    from copyhold.manager.dryrun.deletions import Deletions, without_objects
+    from copyhold.manager.dryrun.folder import Folder, openapi
+    from copyhold.manager.dryrun.listed_targets import ListedTargets
+    from copyhold.manager.dryrun.overlay import Overlay
+    from copyhold.manager.dryrun.partial_change import GivenObjects
+    from copyhold.manager.dryrun.preview import DryRun, OfflinePreview, Previewer, no_preview
+    from copyhold.manager.dryrun.validation import Validating
+    from copyhold.manager.kube.capabilities import CapabilityReader
+    from copyhold.manager.render.coercion import Schemas
+    from copyhold.manager.render.helm.charts import Charts
+    from copyhold.manager.stakater.generated.store import RenderingStore
 
     folder, settings = Folder(found), view.settings
     now = datetime.now(UTC)
@@ -232,10 +232,16 @@ async def _planner(
 
 def read_objects(view: PlanSources, *, needs_parent: bool) -> list[Found]:
     """The objects of the files. Raises Invalid for a mistake that would otherwise look like an empty plan."""
-    from manager.client.inspect.inputs import check_fields, check_namespace, check_served, copyhold_objects, offline_notes
-    from manager.dryrun.files import name_of
-    from manager.dryrun.manifests import helm_hook_warnings, read
-    from manager.dryrun.overlay import is_encrypted
+    from copyhold.manager.client.inspect.inputs import (
+        check_fields,
+        check_namespace,
+        check_served,
+        copyhold_objects,
+        offline_notes,
+    )
+    from copyhold.manager.dryrun.files import name_of
+    from copyhold.manager.dryrun.manifests import helm_hook_warnings, read
+    from copyhold.manager.dryrun.overlay import is_encrypted
 
     found = read(view.paths)
     check_served(found)
@@ -265,7 +271,7 @@ def read_objects(view: PlanSources, *, needs_parent: bool) -> list[Found]:
 
 async def with_custom_namespaces(found: list[Found], view: PlanSources, cluster: ClusterReader, *, strict: bool) -> list[Found]:
     """Set the namespace for the kinds that only the cluster knows. If `strict`, raises Invalid for one that differs from -n."""
-    from manager.client.inspect.inputs import check_namespace
+    from copyhold.manager.client.inspect.inputs import check_namespace
 
     served = await cluster.served() if found else ()
     if strict and view.files_namespace:
@@ -274,8 +280,8 @@ async def with_custom_namespaces(found: list[Found], view: PlanSources, cluster:
 
 
 def _with_namespaces(found: list[Found], view: PlanSources, served: Sequence[Resource] = ()) -> list[Found]:
-    from manager.client.inspect.inputs import in_namespace, namespaced
-    from manager.kube.config import context_namespace
+    from copyhold.manager.client.inspect.inputs import in_namespace, namespaced
+    from copyhold.manager.kube.config import context_namespace
 
     lacking = {id(item) for item in namespaced(found, served) if not item.manifest["metadata"].get("namespace")}
     if not lacking:
@@ -288,8 +294,8 @@ def _with_namespaces(found: list[Found], view: PlanSources, served: Sequence[Res
 
 
 def _note_ignored_tenants(found: Sequence[Found], used: TenantSource) -> None:
-    from apis import capsule
-    from apis.meta import GROUP, Ref
+    from copyhold.apis import capsule
+    from copyhold.apis.meta import GROUP, Ref
 
     other, group = ("copyhold", GROUP) if used == "capsule" else ("capsule", capsule.GROUP)
     if item := next((item for item in found if Ref.of(item.manifest).key[:2] == (group, "Tenant")), None):
@@ -298,8 +304,8 @@ def _note_ignored_tenants(found: Sequence[Found], used: TenantSource) -> None:
 
 async def _check_permit_templates(found: Sequence[Found], renderer: Renderer) -> None:
     """Raise InputErrors for the permit templates that admission would refuse."""
-    from manager.client.inspect.inputs import InputErrors, copyhold_objects
-    from manager.permits.validation.template import KINDS, judge
+    from copyhold.manager.client.inspect.inputs import InputErrors, copyhold_objects
+    from copyhold.manager.permits.validation.template import KINDS, judge
 
     errors = []
     for item in (item for item, kind in copyhold_objects(found) if kind in KINDS.values()):

@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING
 
 import click
 
-from manager.cli.help_sections import ControllerOption
+from copyhold.manager.cli.help_sections import ControllerOption
 
 if TYPE_CHECKING:
-    from policy.platforms import Preset
+    from copyhold.policy.platforms import Preset
 
 PLATFORMS = ("eks", "gke", "aks", "openshift", "none")
 """The keys of `PRESETS`, whose module is too slow to import for `--help`."""
@@ -19,7 +19,7 @@ PLATFORMS = ("eks", "gke", "aks", "openshift", "none")
 def _preset(_context: click.Context, _param: click.Parameter, name: str | None) -> Preset | None:
     if name is None:
         return None
-    from policy.platforms import PRESETS
+    from copyhold.policy.platforms import PRESETS
 
     return PRESETS[name]
 
@@ -50,7 +50,7 @@ trusted_roles_option = click.option(
 
 def chosen_preset(preset: Preset, trusted_roles: tuple[str, ...]) -> Preset:
     """The preset, with the settings that other flags replace."""
-    from policy.platforms import SET_IAM_SESSIONS
+    from copyhold.policy.platforms import SET_IAM_SESSIONS
 
     if not trusted_roles:
         return preset

@@ -8,14 +8,20 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from apis.problems import Invalid
-from apis.reasons import Reason
-from manager.cli.common import account, connect, failing_plainly, in_loop, say
-from manager.cli.help_sections import Sectioned
-from manager.cli.plan_sources import PlanSources, files_namespace_option, read_objects, source_options, with_custom_namespaces
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.cli.common import account, connect, failing_plainly, in_loop, say
+from copyhold.manager.cli.help_sections import Sectioned
+from copyhold.manager.cli.plan_sources import (
+    PlanSources,
+    files_namespace_option,
+    read_objects,
+    source_options,
+    with_custom_namespaces,
+)
 
 if TYPE_CHECKING:
-    from manager.client.inspect.rbac import RbacOutput
+    from copyhold.manager.client.inspect.rbac import RbacOutput
 
 _NO_INVENTORY = (
     "no cluster is read: after an edit, add --context, "
@@ -67,7 +73,7 @@ def rbac(names: tuple[str, ...], scope: str, **given: Any) -> int:
       1  an error
       2  wrong usage
     """
-    from manager.common.yaml_writer import to_yaml
+    from copyhold.manager.common.yaml_writer import to_yaml
 
     sources = PlanSources(**given)
     if not (names or sources.paths):
@@ -82,22 +88,22 @@ def rbac(names: tuple[str, ...], scope: str, **given: Any) -> int:
 
 
 async def _build(sources: PlanSources, names: tuple[str, ...], scope: str) -> RbacOutput:
-    from apis.kind import EVERY
-    from apis.meta import Ref
-    from manager.client.inspect import rbac as builder
-    from manager.client.inspect.inputs import check_namespace
-    from manager.client.inspect.planner import Planner
-    from manager.dryrun.files import name_of
-    from manager.dryrun.folder import Folder, openapi
-    from manager.dryrun.overlay import Overlay
-    from manager.dryrun.preview import no_preview
-    from manager.kube.capabilities import CapabilityReader
-    from manager.kube.interfaces import ClusterReader
-    from manager.render.coercion import Schemas
-    from manager.render.helm.charts import Charts
-    from manager.render.pool import Renderer
-    from manager.render.wire import WorkerLimits
-    from policy.rbac.needs import RoleScope
+    from copyhold.apis.kind import EVERY
+    from copyhold.apis.meta import Ref
+    from copyhold.manager.client.inspect import rbac as builder
+    from copyhold.manager.client.inspect.inputs import check_namespace
+    from copyhold.manager.client.inspect.planner import Planner
+    from copyhold.manager.dryrun.files import name_of
+    from copyhold.manager.dryrun.folder import Folder, openapi
+    from copyhold.manager.dryrun.overlay import Overlay
+    from copyhold.manager.dryrun.preview import no_preview
+    from copyhold.manager.kube.capabilities import CapabilityReader
+    from copyhold.manager.kube.interfaces import ClusterReader
+    from copyhold.manager.render.coercion import Schemas
+    from copyhold.manager.render.helm.charts import Charts
+    from copyhold.manager.render.pool import Renderer
+    from copyhold.manager.render.wire import WorkerLimits
+    from copyhold.policy.rbac.needs import RoleScope
 
     found = read_objects(sources, needs_parent=False)
     if sources.files_namespace:

@@ -6,8 +6,8 @@ from inspect import cleandoc
 
 import click
 
-from manager.cli.commands import main
-from manager.cli.help_sections import ADVANCED, ADVANCED_TEXT, sections
+from copyhold.manager.cli.commands import main
+from copyhold.manager.cli.help_sections import ADVANCED, ADVANCED_TEXT, sections
 
 INTRODUCTION = """# Command line
 

@@ -8,7 +8,7 @@ from uuid import UUID
 
 import click
 
-from manager.cli.common import (
+from copyhold.manager.cli.common import (
     cluster_options,
     confirm,
     connect,
@@ -22,7 +22,7 @@ from manager.cli.common import (
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from manager.kube.client import ApiCluster
+    from copyhold.manager.kube.client import ApiCluster
 
 
 @click.command()
@@ -100,7 +100,7 @@ def release(
 
 @contextmanager
 def _needing_administrator() -> Iterator[None]:
-    from apis.problems import Forbidden
+    from copyhold.apis.problems import Forbidden
 
     try:
         yield
@@ -112,13 +112,20 @@ def _needing_administrator() -> Iterator[None]:
 
 
 async def _release_one(cluster: ApiCluster, kind: str, namespace: str, name: str, *, force: bool, yes: bool) -> int:
-    from apis.meta import Ref
-    from apis.reasons import Reason
-    from manager.client.install.permits import end_exceptions
-    from manager.client.install.release import check_parents, free, is_endangered, library_owners, living_for, releasing_user
-    from manager.kube.restmapper import resolve_kind
-    from policy.ssa.origin import display_title
-    from policy.ssa.permit_marks import permit_marks
+    from copyhold.apis.meta import Ref
+    from copyhold.apis.reasons import Reason
+    from copyhold.manager.client.install.permits import end_exceptions
+    from copyhold.manager.client.install.release import (
+        check_parents,
+        free,
+        is_endangered,
+        library_owners,
+        living_for,
+        releasing_user,
+    )
+    from copyhold.manager.kube.restmapper import resolve_kind
+    from copyhold.policy.ssa.origin import display_title
+    from copyhold.policy.ssa.permit_marks import permit_marks
 
     resource = await resolve_kind(cluster, kind)
     if resource.namespaced and not namespace:
@@ -159,11 +166,11 @@ async def _release_one(cluster: ApiCluster, kind: str, namespace: str, name: str
 
 
 async def _release_many(cluster: ApiCluster, namespace: str, parent: str, *, delete: bool, yes: bool) -> int:
-    from apis.meta import MANAGED, PARENT_PREFIX
-    from manager.client.install.release_all import clean_up, remedies, select
-    from manager.client.install.search import search
-    from policy.plan.messages.failures import counted
-    from policy.removal.cleanup import Cleanup
+    from copyhold.apis.meta import MANAGED, PARENT_PREFIX
+    from copyhold.manager.client.install.release_all import clean_up, remedies, select
+    from copyhold.manager.client.install.search import search
+    from copyhold.policy.plan.messages.failures import counted
+    from copyhold.policy.removal.cleanup import Cleanup
 
     found = await search(cluster, f"{PARENT_PREFIX}{parent}" if parent else MANAGED, namespace)
     with _needing_administrator():

@@ -5,10 +5,10 @@ from typing import Any
 
 import click
 
-from manager.cli.common import failing_plainly, plain, say
-from manager.cli.help_sections import Sectioned
-from manager.cli.plan import plan_with_progress
-from manager.cli.plan_sources import PlanSources, files_namespace_option, source_options, validate_option
+from copyhold.manager.cli.common import failing_plainly, plain, say
+from copyhold.manager.cli.help_sections import Sectioned
+from copyhold.manager.cli.plan import plan_with_progress
+from copyhold.manager.cli.plan_sources import PlanSources, files_namespace_option, source_options, validate_option
 
 
 @click.command(cls=Sectioned)
@@ -41,8 +41,8 @@ def render(output: str, show_secrets: bool, names: tuple[str, ...], **given: Any
       1  an error, or there is nothing to render for
       2  wrong usage
     """
-    from manager.client.inspect import rendered
-    from manager.common.yaml_writer import to_yaml
+    from copyhold.manager.client.inspect import rendered
+    from copyhold.manager.common.yaml_writer import to_yaml
 
     sources = PlanSources(render_only=True, **given)
     reports = plan_with_progress(sources, names).reports

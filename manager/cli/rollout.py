@@ -8,11 +8,11 @@ from typing import TYPE_CHECKING
 
 import click
 
-from manager.cli.common import Group, cluster_options, connect, failing_plainly, in_loop, timeout_option
-from manager.cli.outage import server_time, warn_of_outage
+from copyhold.manager.cli.common import Group, cluster_options, connect, failing_plainly, in_loop, timeout_option
+from copyhold.manager.cli.outage import server_time, warn_of_outage
 
 if TYPE_CHECKING:
-    from manager.kube.client import ApiCluster
+    from copyhold.manager.kube.client import ApiCluster
 
 
 @asynccontextmanager
@@ -65,7 +65,7 @@ def status(name: str, namespace: str, timeout: float | None, kubeconfig: str | N
       1  the rollout has halted or has ended with failures, the parent is blocked or cordoned, a timeout, or an error
       2  wrong usage
     """
-    from manager.cli.rollout_status import find_parent, follow_rollout
+    from copyhold.manager.cli.rollout_status import find_parent, follow_rollout
 
     async def work() -> int:
         async with _connected(kubeconfig, context) as cluster:
@@ -97,8 +97,8 @@ def history(name: str, namespace: str, output: str, kubeconfig: str | None, cont
       1  the parent has no spec.rollout or is being deleted, or an error
       2  wrong usage
     """
-    from manager.cli.rollout_history import print_history
-    from manager.cli.rollout_status import find_parent
+    from copyhold.manager.cli.rollout_history import print_history
+    from copyhold.manager.cli.rollout_status import find_parent
 
     async def work() -> int:
         async with _connected(kubeconfig, context) as cluster:
@@ -137,9 +137,9 @@ def promote(
       1  nothing was promoted, the controller has not answered in time, or an error
       2  wrong usage
     """
-    from manager.cli.rollout_status import find_parent
-    from manager.cli.rollout_steer import caught_up, perform
-    from policy.rollout import steering
+    from copyhold.manager.cli.rollout_status import find_parent
+    from copyhold.manager.cli.rollout_steer import caught_up, perform
+    from copyhold.policy.rollout import steering
 
     async def work() -> int:
         async with _connected(kubeconfig, context) as cluster:
@@ -172,9 +172,9 @@ def pause(name: str, namespace: str, timeout: float, kubeconfig: str | None, con
       1  the parent has no spec.rollout or is being deleted, the controller has not answered in time, or an error
       2  wrong usage
     """
-    from manager.cli.rollout_status import find_parent
-    from manager.cli.rollout_steer import perform
-    from policy.rollout import steering
+    from copyhold.manager.cli.rollout_status import find_parent
+    from copyhold.manager.cli.rollout_steer import perform
+    from copyhold.policy.rollout import steering
 
     async def work() -> int:
         async with _connected(kubeconfig, context) as cluster:
@@ -210,9 +210,9 @@ def resume(
       1  the rollout cannot be resumed, the controller has not answered in time, or an error
       2  wrong usage
     """
-    from manager.cli.rollout_status import find_parent
-    from manager.cli.rollout_steer import caught_up, perform
-    from policy.rollout import steering
+    from copyhold.manager.cli.rollout_status import find_parent
+    from copyhold.manager.cli.rollout_steer import caught_up, perform
+    from copyhold.policy.rollout import steering
 
     async def work() -> int:
         async with _connected(kubeconfig, context) as cluster:

@@ -4,11 +4,11 @@ import json
 
 import click
 
-from apis.kind import Parent
-from manager.cli.columns import aligned
-from manager.cli.common import say
-from policy.rollout.sections import HistoryEntry, stored_section
-from policy.rollout.steering import stored_progress
+from copyhold.apis.kind import Parent
+from copyhold.manager.cli.columns import aligned
+from copyhold.manager.cli.common import say
+from copyhold.policy.rollout.sections import HistoryEntry, stored_section
+from copyhold.policy.rollout.steering import stored_progress
 
 COLUMNS = ("CHANGE", "GENERATION", "STARTED", "RESULT", "UPDATED", "FAILED", "CAUSE")
 

@@ -8,19 +8,19 @@ from rich.console import Console
 from rich.live import Live
 from rich.text import Text
 
-from apis.copyhold import globaltenantresource, tenantresource
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.problems import Gone, Unavailable
-from apis.reasons import Reason
-from manager.cli.common import plain
-from manager.cli.watching import first_version
-from manager.client.overview.controller_health import check_can_start
-from manager.kube.client import ApiCluster
-from policy.kube.conditions import ready_of
-from policy.rollout.messages import stage_name, user_step
-from policy.rollout.progress import Phase, Progress
-from policy.rollout.steering import is_current
+from copyhold.apis.copyhold import globaltenantresource, tenantresource
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Gone, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.cli.common import plain
+from copyhold.manager.cli.watching import first_version
+from copyhold.manager.client.overview.controller_health import check_can_start
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.rollout.messages import stage_name, user_step
+from copyhold.policy.rollout.progress import Phase, Progress
+from copyhold.policy.rollout.steering import is_current
 
 BAR = 20
 """The width of the progress bar, in characters."""

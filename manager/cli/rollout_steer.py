@@ -6,16 +6,16 @@ from contextlib import suppress
 
 import click
 
-from apis.kind import Parent
-from apis.meta import PROMOTE_ROLLOUT, Manifest
-from apis.problems import Gone, Unavailable
-from manager.cli.common import MANAGER, plain
-from manager.cli.watching import first_version
-from manager.client.overview.annotating import annotate
-from manager.client.overview.controller_health import check_can_start
-from manager.kube.client import ApiCluster
-from policy.rollout.progress import Progress
-from policy.rollout.steering import Action, command, is_current, promotion_result
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import PROMOTE_ROLLOUT, Manifest
+from copyhold.apis.problems import Gone, Unavailable
+from copyhold.manager.cli.common import MANAGER, plain
+from copyhold.manager.cli.watching import first_version
+from copyhold.manager.client.overview.annotating import annotate
+from copyhold.manager.client.overview.controller_health import check_can_start
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.policy.rollout.progress import Progress
+from copyhold.policy.rollout.steering import Action, command, is_current, promotion_result
 
 
 async def caught_up(cluster: ApiCluster, parent: Parent, seconds: float) -> Parent:

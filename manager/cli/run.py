@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from apis.problems import Invalid
-from manager.cli.common import (
+from copyhold.apis.problems import Invalid
+from copyhold.manager.cli.common import (
     allowed_accounts_option,
     console_url,
     context_option,
@@ -24,7 +24,7 @@ from manager.cli.common import (
     namespace_option,
     tenant_targets_option,
 )
-from manager.cli.family_options import (
+from copyhold.manager.cli.family_options import (
     chart_addresses_option,
     digest_mismatch_option,
     family_option,
@@ -36,15 +36,15 @@ from manager.cli.family_options import (
     template_v2_account_option,
     tenants_option,
 )
-from manager.cli.impersonation_option import impersonation_option
-from manager.cli.platform_options import chosen_preset, platform_option, trusted_roles_option
-from manager.cli.settings_flags import with_settings
-from policy.defaults import ACCOUNT_GRACE, PERMIT_KEEP_FOR, WIDTH, WORKERS
+from copyhold.manager.cli.impersonation_option import impersonation_option
+from copyhold.manager.cli.platform_options import chosen_preset, platform_option, trusted_roles_option
+from copyhold.manager.cli.settings_flags import with_settings
+from copyhold.policy.defaults import ACCOUNT_GRACE, PERMIT_KEEP_FOR, WIDTH, WORKERS
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from policy.settings import ControllerSettings
+    from copyhold.policy.settings import ControllerSettings
 
 
 def _listen(context: click.Context, param: click.Parameter, text: str) -> str:
@@ -64,7 +64,7 @@ def _secret_names(context: click.Context, param: click.Parameter, names: tuple[s
 
 def _seconds(context: click.Context, param: click.Parameter, text: str) -> float:
     """A Go duration as in other controllers' flags, or seconds as in Copyhold's other flags."""
-    from apis.copyhold.duration import seconds
+    from copyhold.apis.copyhold.duration import seconds
 
     try:
         return seconds(f"{text}s" if text.replace(".", "", 1).isdigit() else text)
@@ -74,7 +74,7 @@ def _seconds(context: click.Context, param: click.Parameter, text: str) -> float
 
 def _retention(context: click.Context, param: click.Parameter, text: str) -> str:
     """Accept a value of `keepFor`, or an empty string for the default. Zero gives "": a permit that ends early is not kept."""
-    from apis.copyhold.duration import extended_seconds, validate_extended
+    from copyhold.apis.copyhold.duration import extended_seconds, validate_extended
 
     if len(text) > 32:
         raise click.BadParameter("write a duration of at most 32 characters, such as 90d", context, param)
@@ -274,12 +274,12 @@ def run(
       2  wrong usage
     """
     _import_structlog()
-    from apis.kind import NATIVE
-    from manager.app.environment import switches
-    from manager.app.replica import run as work
-    from manager.app.settings import Settings
-    from manager.telemetry.log import configure
-    from policy.election.leases import Terms
+    from copyhold.apis.kind import NATIVE
+    from copyhold.manager.app.environment import switches
+    from copyhold.manager.app.replica import run as work
+    from copyhold.manager.app.settings import Settings
+    from copyhold.manager.telemetry.log import configure
+    from copyhold.policy.election.leases import Terms
 
     platform = chosen_preset(controller.platform, trusted_roles)
     try:

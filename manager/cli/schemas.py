@@ -5,9 +5,9 @@ from pathlib import Path
 
 import click
 
-from apis.problems import Invalid
-from apis.reasons import Reason
-from manager.cli.common import failing_plainly
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.cli.common import failing_plainly
 
 
 @click.command()
@@ -22,8 +22,8 @@ def schemas(folder: Path) -> int:
     Example:
       copyhold schemas schemas
     """
-    from apis.json_schema import json_schema, schema_path
-    from apis.kind import EVERY, kinds
+    from copyhold.apis.json_schema import json_schema, schema_path
+    from copyhold.apis.kind import EVERY, kinds
 
     for kind in kinds(EVERY):
         path = folder / schema_path(kind)

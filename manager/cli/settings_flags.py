@@ -17,7 +17,7 @@ def with_settings[T](*, assumed: bool = False) -> Callable[[Callable[..., T]], C
     def decorate(command: Callable[..., T]) -> Callable[..., T]:
         @wraps(command)
         def collect(**given: Any) -> T:
-            from policy.settings import FLAGS, ControllerSettings, assumed_settings
+            from copyhold.policy.settings import FLAGS, ControllerSettings, assumed_settings
 
             source = click.get_current_context().get_parameter_source
             flags = {name: given.pop(name) for name in FLAGS.intersection(given)}

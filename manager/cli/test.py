@@ -7,12 +7,12 @@ import click
 from rich.console import Console
 from rich.text import Text
 
-from apis.problems import Invalid
-from manager.app.connect import connect
-from manager.cli.common import plain, say_warning
-from manager.client.examples.example import Example, example
-from manager.client.examples.junit import junit
-from manager.client.examples.runner import ExampleOptions, ExampleResult, StepObserver, StepResult, run
+from copyhold.apis.problems import Invalid
+from copyhold.manager.app.connect import connect
+from copyhold.manager.cli.common import plain, say_warning
+from copyhold.manager.client.examples.example import Example, example
+from copyhold.manager.client.examples.junit import junit
+from copyhold.manager.client.examples.runner import ExampleOptions, ExampleResult, StepObserver, StepResult, run
 
 MARKS = {True: ("✗", "red"), False: ("✓", "green")}
 

@@ -11,9 +11,9 @@ from typing import TYPE_CHECKING
 
 import click
 
-from apis.problems import Problem
-from apis.values import value_class
-from manager.cli.common import (
+from copyhold.apis.problems import Problem
+from copyhold.apis.values import value_class
+from copyhold.manager.cli.common import (
     Progress,
     cluster_options,
     confirm,
@@ -26,12 +26,12 @@ from manager.cli.common import (
     timeout_option,
     yes_option,
 )
-from manager.cli.family_options import FAMILIES
+from copyhold.manager.cli.family_options import FAMILIES
 
 if TYPE_CHECKING:
-    from apis.intent import Family
-    from manager.client.install.uninstall import UninstallFailure
-    from manager.kube.client import ApiCluster
+    from copyhold.apis.intent import Family
+    from copyhold.manager.client.install.uninstall import UninstallFailure
+    from copyhold.manager.kube.client import ApiCluster
 
 KEEP, KEEP_PARENTS, REMOVE, HAND_OVER = "keep", "keep-parents", "remove", "hand-over"
 
@@ -126,9 +126,9 @@ def uninstall(
       1  an error, or some objects are left
       2  wrong usage, or not confirmed
     """
-    from apis.intent import Family
-    from manager.kube.clock import ServerTime
-    from manager.telemetry.log import configure
+    from copyhold.apis.intent import Family
+    from copyhold.manager.kube.clock import ServerTime
+    from copyhold.manager.telemetry.log import configure
 
     families = frozenset(Family(word) for word in words)
     _check_usage(mode, families, crds=crds, deployment=deployment, keep_permits=keep_permits)
@@ -136,9 +136,9 @@ def uninstall(
     is_given = click.get_current_context().get_parameter_source("namespace") is not click.core.ParameterSource.DEFAULT
 
     async def work() -> int:
-        from manager.client.install.hook import stays_installed
-        from manager.client.install.uninstall import check_crds_unused
-        from manager.kube.published_settings import installed_namespace
+        from copyhold.manager.client.install.hook import stays_installed
+        from copyhold.manager.client.install.uninstall import check_crds_unused
+        from copyhold.manager.kube.published_settings import installed_namespace
 
         clock = ServerTime(lambda: datetime.now(UTC), monotonic)
         async with connect(kubeconfig, context, heard=clock.heard) as cluster, _as_hook(cluster, namespace, hook_job):
@@ -164,8 +164,8 @@ def uninstall(
 
 @asynccontextmanager
 async def _as_hook(cluster: ApiCluster, namespace: str, job: str | None) -> AsyncIterator[None]:
-    from manager.cli.signals import aborting_on_signals
-    from manager.client.install.hook_binding import bound_to_installation
+    from copyhold.manager.cli.signals import aborting_on_signals
+    from copyhold.manager.client.install.hook_binding import bound_to_installation
 
     if not job:
         yield
@@ -197,10 +197,10 @@ class _Uninstall:
 
     async def confirm(self, what: str) -> bool:
         """Warn once about each active permit, and ask for confirmation."""
-        from manager.client.install.permits import grants
-        from manager.client.install.uninstall import every
-        from policy.permits.phases.extension import data_keys
-        from policy.plan.messages.failures import some
+        from copyhold.manager.client.install.permits import grants
+        from copyhold.manager.client.install.uninstall import every
+        from copyhold.policy.permits.phases.extension import data_keys
+        from copyhold.policy.plan.messages.failures import some
 
         for permit in (
             () if self.families else await every(self.cluster, lambda one: grants(one) and one.uid not in self.announced)
@@ -215,8 +215,8 @@ class _Uninstall:
         return confirm(f"This will {what}. Continue?", yes=self.yes)
 
     async def stop(self) -> None:
-        from manager.client.install.permits import ask_controller
-        from manager.client.install.uninstall import managers, stop
+        from copyhold.manager.client.install.permits import ask_controller
+        from copyhold.manager.client.install.uninstall import managers, stop
 
         if self.deployment is None:
             return
@@ -227,7 +227,7 @@ class _Uninstall:
 
     async def access_remains(self) -> bool:
         """End the permits, and report the targets that could not be revoked."""
-        from manager.client.install.permits import end_access
+        from copyhold.manager.client.install.permits import end_access
 
         if not self.ends_permits or not _print_uninstall_failures(
             await end_access(self.cluster, self.namespace, self.now, say_warning)
@@ -238,8 +238,8 @@ class _Uninstall:
 
     async def removal_would_stop(self) -> bool:
         """Report the known causes for which `--remove` could not finish. The parents may have changed during the prompt."""
-        from manager.client.install.obstacles import obstacles
-        from manager.client.install.uninstall import every
+        from copyhold.manager.client.install.obstacles import obstacles
+        from copyhold.manager.client.install.uninstall import every
 
         if not _print_uninstall_failures(await obstacles(self.cluster, self.namespace, await every(self.cluster), self.now())):
             return False
@@ -248,10 +248,10 @@ class _Uninstall:
 
     async def export_retained_permits(self) -> None:
         """Save the permits that outlast their deletion or their namespace, and then delete them."""
-        from manager.client.install import retained
-        from manager.client.install.uninstall import drop_parent, every, is_retained
-        from manager.permits.controller.records import delete_record, list_records
-        from policy.plan.messages.failures import counted
+        from copyhold.manager.client.install import retained
+        from copyhold.manager.client.install.uninstall import drop_parent, every, is_retained
+        from copyhold.manager.permits.controller.records import delete_record, list_records
+        from copyhold.policy.plan.messages.failures import counted
 
         permits = await every(self.cluster, is_retained)
         records = [] if self.families else await list_records(self.cluster)
@@ -269,9 +269,9 @@ class _Uninstall:
             await delete_record(self.cluster, record)
 
     async def keep_parents(self) -> int:
-        from manager.client.install.detach import detach
-        from manager.client.install.release import whoami
-        from manager.client.install.uninstall import every
+        from copyhold.manager.client.install.detach import detach
+        from copyhold.manager.client.install.release import whoami
+        from copyhold.manager.client.install.uninstall import every
 
         if not await self.confirm("remove Copyhold's admission policies and finalizers; parents and targets stay"):
             return 2
@@ -287,9 +287,9 @@ class _Uninstall:
         return 0
 
     async def delete_parents(self, *, crds: bool) -> int:
-        from apis.kind import EVERY
-        from manager.client.install import uninstall as steps
-        from manager.client.install.release import whoami
+        from copyhold.apis.kind import EVERY
+        from copyhold.manager.client.install import uninstall as steps
+        from copyhold.manager.client.install.release import whoami
 
         cluster, families, only = self.cluster, self.families, steps.of(self.families or EVERY)
         found, prune = await steps.every(cluster, only), self.mode == REMOVE
@@ -359,8 +359,8 @@ def _check_usage(
 
 async def _report_running_controller(cluster: ApiCluster, namespace: str, families: frozenset[Family]) -> bool:
     """Print an error and return True if a running controller would undo the uninstall. `families` limits the check."""
-    from apis.kind import NATIVE
-    from manager.client.install.uninstall import managers
+    from copyhold.apis.kind import NATIVE
+    from copyhold.manager.client.install.uninstall import managers
 
     running = ", ".join(await managers(cluster, namespace, datetime.now(UTC), families or NATIVE))
     if running and families:
@@ -377,7 +377,7 @@ async def _report_running_controller(cluster: ApiCluster, namespace: str, famili
 
 
 async def _hand_over(cluster: ApiCluster, families: frozenset[Family], *, yes: bool) -> int:
-    from manager.stakater.handover import hand_over
+    from copyhold.manager.stakater.handover import hand_over
 
     what = f"remove Copyhold's webhooks, policies and finalizers for {_names(families)}; instances and targets stay"
     if not confirm(f"This will {what}. Continue?", yes=yes):

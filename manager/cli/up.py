@@ -11,23 +11,23 @@ from pathlib import Path
 
 import click
 
-from apis.meta import Ref
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.app.connect import endpoint
-from manager.cli.common import say
-from manager.cli.signals import until_signal
-from manager.cli.up_stack import live
-from manager.client.examples.example import Setup
-from manager.client.examples.load import Load, example_tenants, example_users, load
-from manager.client.examples.roles import restarter_roles, user_roles
-from manager.embedded import kubeconfig
-from manager.embedded.cluster import Embedded
-from manager.embedded.storage.journal import InUse
-from manager.render.helm.charts import Charts
-from manager.transport.endpoint import As, Endpoint
-from policy.settings import ControllerSettings
+from copyhold.apis.meta import Ref
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.app.connect import endpoint
+from copyhold.manager.cli.common import say
+from copyhold.manager.cli.signals import until_signal
+from copyhold.manager.cli.up_stack import live
+from copyhold.manager.client.examples.example import Setup
+from copyhold.manager.client.examples.load import Load, example_tenants, example_users, load
+from copyhold.manager.client.examples.roles import restarter_roles, user_roles
+from copyhold.manager.embedded import kubeconfig
+from copyhold.manager.embedded.cluster import Embedded
+from copyhold.manager.embedded.storage.journal import InUse
+from copyhold.manager.render.helm.charts import Charts
+from copyhold.manager.transport.endpoint import As, Endpoint
+from copyhold.policy.settings import ControllerSettings
 
 
 @value_class
@@ -76,8 +76,8 @@ async def _work(settings: UpSettings, loaded: Load, place: Path) -> None:
 @asynccontextmanager
 async def _console(settings: UpSettings, loaded: Load, where: Endpoint) -> AsyncIterator[Callable[[], str]]:
     """Serve the console for the administrator and the example's users. Yields a function for the line with its address."""
-    from manager.client.web.server import serving
-    from manager.client.web.viewer import Viewer
+    from copyhold.manager.client.web.server import serving
+    from copyhold.manager.client.web.viewer import Viewer
 
     endpoints = {"": where}
     for user, groups in example_users(settings.load, loaded.setup).items():

@@ -10,20 +10,20 @@ from rich.rule import Rule
 from rich.table import Table
 from rich.text import Text
 
-from apis.copyhold.permitstatus import Phase
-from apis.copyhold.resourcepermit import KIND
-from apis.kind import Parent
-from apis.meta import Key, Manifest
-from apis.reasons import Reason
-from apis.record import Record
-from apis.values import value_class
-from manager.cli.common import plain
-from manager.permits.status import phase_of, who
-from manager.reconcile.actions.outcome import Outcome
-from manager.reconcile.state import ParentState
-from policy.kube.conditions import ready_of
-from policy.plan.decide import Verb
-from policy.plan.messages.failures import counted
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.manager.cli.common import plain
+from copyhold.manager.permits.status import phase_of, who
+from copyhold.manager.reconcile.actions.outcome import Outcome
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.plan.decide import Verb
+from copyhold.policy.plan.messages.failures import counted
 
 LAST = 8
 """The number of recent events that are shown."""

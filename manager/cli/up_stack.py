@@ -12,34 +12,34 @@ import click
 from rich.console import Console, RenderableType
 from rich.live import Live
 
-from apis.copyhold.resourcepermit import KIND as PERMIT
-from apis.kind import Parent
-from apis.meta import Manifest, Ref
-from apis.problems import Blocked, Forbidden, Invalid, Problem
-from apis.reasons import Reason
-from manager.app.inprocess import InProcess, Wiring, in_process, rest
-from manager.app.local_webhook import LocalWebhook
-from manager.app.publisher import Publisher, settings_of
-from manager.cli.common import say
-from manager.cli.up_dashboard import ActivityLine, Watcher, board, rows
-from manager.client.examples.capsule import admitted, with_tenants_first
-from manager.client.examples.example import Setup
-from manager.client.install.installer import install
-from manager.dryrun.folder import declared_kinds, is_crd
-from manager.kube.client import ApiCluster
-from manager.kube.dynamic import DynamicClient, with_retries
-from manager.kube.published_settings import reader_roles
-from manager.permits.controller import events
-from manager.permits.controller.context import PermitObserver
-from manager.reconcile.context import Observer
-from manager.render.helm.charts import Charts
-from manager.telemetry.events import EventType, Notice, Recorder
-from manager.telemetry.metrics import Metrics
-from manager.transport.client import Client
-from manager.transport.endpoint import Endpoint
-from policy.settings import ControllerSettings
-from policy.ssa.payload import LAST_APPLIED
-from policy.tenancy import TenantSource
+from copyhold.apis.copyhold.resourcepermit import KIND as PERMIT
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.problems import Blocked, Forbidden, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.app.inprocess import InProcess, Wiring, in_process, rest
+from copyhold.manager.app.local_webhook import LocalWebhook
+from copyhold.manager.app.publisher import Publisher, settings_of
+from copyhold.manager.cli.common import say
+from copyhold.manager.cli.up_dashboard import ActivityLine, Watcher, board, rows
+from copyhold.manager.client.examples.capsule import admitted, with_tenants_first
+from copyhold.manager.client.examples.example import Setup
+from copyhold.manager.client.install.installer import install
+from copyhold.manager.dryrun.folder import declared_kinds, is_crd
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.dynamic import DynamicClient, with_retries
+from copyhold.manager.kube.published_settings import reader_roles
+from copyhold.manager.permits.controller import events
+from copyhold.manager.permits.controller.context import PermitObserver
+from copyhold.manager.reconcile.context import Observer
+from copyhold.manager.render.helm.charts import Charts
+from copyhold.manager.telemetry.events import EventType, Notice, Recorder
+from copyhold.manager.telemetry.metrics import Metrics
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.endpoint import Endpoint
+from copyhold.policy.settings import ControllerSettings
+from copyhold.policy.ssa.payload import LAST_APPLIED
+from copyhold.policy.tenancy import TenantSource
 
 MANAGER = "copyhold-up"
 """The field manager for the objects and fields that the command adds to those in the files."""

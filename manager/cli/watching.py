@@ -2,7 +2,7 @@
 
 from functools import partial
 
-from manager.common.frontends import report_retry
-from manager.kube import first_version as watch
+from copyhold.manager.common.frontends import report_retry
+from copyhold.manager.kube import first_version as watch
 
 first_version = partial(watch.first_version, on_retry=report_retry)

@@ -2,7 +2,7 @@
 
 import sys
 
-from apis.problems import Problem
+from copyhold.apis.problems import Problem
 
 MANAGER = "copyhold-cli"
 """The field manager of the commands' patches."""

@@ -5,11 +5,11 @@ from collections.abc import Awaitable, Callable
 from contextvars import ContextVar
 from dataclasses import dataclass
 
-from apis.problems import Invalid
-from apis.reasons import Reason
-from manager.common.progress import rendering
-from manager.common.turns import TURN, Turn
-from policy.memory import MIB
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.common.progress import rendering
+from copyhold.manager.common.turns import TURN, Turn
+from copyhold.policy.memory import MIB
 
 LARGE = 1 / 16
 """A plan with more than this share of the limit is large."""

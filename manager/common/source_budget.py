@@ -8,11 +8,11 @@ from contextvars import ContextVar
 from dataclasses import dataclass, field
 from traceback import clear_frames
 
-from apis.problems import Invalid
-from apis.reasons import Reason
-from manager.common.progress import rendering
-from manager.common.turns import TURN, Turn
-from policy.memory import MIB
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.common.progress import rendering
+from copyhold.manager.common.turns import TURN, Turn
+from copyhold.policy.memory import MIB
 
 LISTS = 4
 """The concurrent lists of a step. The size of a first page is unknown until it has arrived."""

@@ -5,7 +5,7 @@ from collections import deque
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 
-from policy.fairness import may_start
+from copyhold.policy.fairness import may_start
 
 
 @dataclass(slots=True)

@@ -9,8 +9,8 @@ from typing import Any
 
 import yaml
 
-from policy.kube.deep_json import DeepValue
-from policy.kube.yaml_scalars import looks_like_number, scalar
+from copyhold.policy.kube.deep_json import DeepValue
+from copyhold.policy.kube.yaml_scalars import looks_like_number, scalar
 
 _UNFOLDED = 1 << 30
 

@@ -3,18 +3,18 @@
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
-from apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
-from apis.intent import Group, Intent, Scope, ScopeKind
-from apis.kind import Parent
-from apis.meta import Key, Manifest, Ref, text_at
-from apis.problems import Invalid
-from policy.indexes import Index, Label, label_terms, selector_terms, tracked
-from policy.inventory.layout import is_of_predecessor
-from policy.plan.dependencies import is_applied, satisfies_applied_dependents, satisfies_dependents
-from policy.rbac.prune_roles import is_prune_role
-from policy.tenancy import WITH_TENANTS, Tenancy, TenantSource, labels_of
-from policy.tenancy_index import TenancyIndex, tenant_selector
-from policy.upgrade.parents import stalled_at_upgrade
+from copyhold.apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
+from copyhold.apis.intent import Group, Intent, Scope, ScopeKind
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest, Ref, text_at
+from copyhold.apis.problems import Invalid
+from copyhold.policy.indexes import Index, Label, label_terms, selector_terms, tracked
+from copyhold.policy.inventory.layout import is_of_predecessor
+from copyhold.policy.plan.dependencies import is_applied, satisfies_applied_dependents, satisfies_dependents
+from copyhold.policy.rbac.prune_roles import is_prune_role
+from copyhold.policy.tenancy import WITH_TENANTS, Tenancy, TenantSource, labels_of
+from copyhold.policy.tenancy_index import TenancyIndex, tenant_selector
+from copyhold.policy.upgrade.parents import stalled_at_upgrade
 
 
 @dataclass(slots=True)

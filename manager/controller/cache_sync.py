@@ -2,10 +2,10 @@
 
 import asyncio
 
-from apis.meta import Manifest, Ref
-from apis.problems import Invalid, Unavailable
-from manager.controller.cache import Cache
-from manager.kube.interfaces import ClusterReader
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.problems import Invalid, Unavailable
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.kube.interfaces import ClusterReader
 
 PAUSES = (0.0, 0.02, 0.05, 0.1, 0.25, 0.5, 1.0, 1.0, 2.0, 2.0, 3.0)
 """Seconds to wait before each comparison with the API server."""

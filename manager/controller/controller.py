@@ -11,51 +11,51 @@ from typing import Any
 
 import structlog
 
-from apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
-from apis.kind import Kind, Parent
-from apis.meta import older
-from apis.problems import Gone, Problem, Stale, Unavailable
-from apis.values import value_class
-from manager.common.plan_memory import PlanMemory
-from manager.common.progress import Progress, ended
-from manager.common.source_budget import SourceBudget
-from manager.common.turns import TURN, Turn
-from manager.controller.cache import Cache, is_ready
-from manager.controller.informers import Informers
-from manager.controller.overdue import OverdueParents
-from manager.controller.queue import Queue, Work
-from manager.controller.scheduler import ReplicaScheduler, kinds_of
-from manager.controller.target_limit import TargetLimit
-from manager.controller.triggers import Listeners, Triggers
-from manager.controller.workers import Workers
-from manager.election.elector import Elector
-from manager.kube.interfaces import Cluster
-from manager.reconcile.applying.apply import patch_finalizer, retry_delay
-from manager.reconcile.context import Clock, Observer, ReconcileContext, Reconciler, Result
-from manager.reconcile.hooks import Prune
-from manager.reconcile.impersonation import Impersonation
-from manager.reconcile.joined import apply_joined, find_joined
-from manager.reconcile.planning.index import TargetIndex
-from manager.reconcile.planning.plan_context import InstanceSource
-from manager.reconcile.pruning.early_revocation import has_bindings, revoke_early_without_saving
-from manager.reconcile.pruning.finalize import prune_without_finalizer
-from manager.reconcile.pruning.prune import prune_all
-from manager.reconcile.reporting.halted import report_aborted
-from manager.reconcile.state import WHOLE, ParentState, pruned_of, ready_of
-from manager.reconcile.storage.inventory import Inventory
-from manager.reconcile.storage.packed import unpacked
-from manager.reconcile.storage.recover import recover
-from manager.render.coercion import Schemas
-from manager.render.pool import Renderer
-from manager.transport import client
-from policy.fairness import tenant_of
-from policy.indexes import Tracked
-from policy.inventory.layout import INLINE
-from policy.kube.contents import grants_access
-from policy.memory import source_bytes
-from policy.plan.deletion import lacks_finalizer
-from policy.plan.ownership.returning import orphans_of
-from policy.settings import ControllerSettings
+from copyhold.apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
+from copyhold.apis.kind import Kind, Parent
+from copyhold.apis.meta import older
+from copyhold.apis.problems import Gone, Problem, Stale, Unavailable
+from copyhold.apis.values import value_class
+from copyhold.manager.common.plan_memory import PlanMemory
+from copyhold.manager.common.progress import Progress, ended
+from copyhold.manager.common.source_budget import SourceBudget
+from copyhold.manager.common.turns import TURN, Turn
+from copyhold.manager.controller.cache import Cache, is_ready
+from copyhold.manager.controller.informers import Informers
+from copyhold.manager.controller.overdue import OverdueParents
+from copyhold.manager.controller.queue import Queue, Work
+from copyhold.manager.controller.scheduler import ReplicaScheduler, kinds_of
+from copyhold.manager.controller.target_limit import TargetLimit
+from copyhold.manager.controller.triggers import Listeners, Triggers
+from copyhold.manager.controller.workers import Workers
+from copyhold.manager.election.elector import Elector
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.reconcile.applying.apply import patch_finalizer, retry_delay
+from copyhold.manager.reconcile.context import Clock, Observer, ReconcileContext, Reconciler, Result
+from copyhold.manager.reconcile.hooks import Prune
+from copyhold.manager.reconcile.impersonation import Impersonation
+from copyhold.manager.reconcile.joined import apply_joined, find_joined
+from copyhold.manager.reconcile.planning.index import TargetIndex
+from copyhold.manager.reconcile.planning.plan_context import InstanceSource
+from copyhold.manager.reconcile.pruning.early_revocation import has_bindings, revoke_early_without_saving
+from copyhold.manager.reconcile.pruning.finalize import prune_without_finalizer
+from copyhold.manager.reconcile.pruning.prune import prune_all
+from copyhold.manager.reconcile.reporting.halted import report_aborted
+from copyhold.manager.reconcile.state import WHOLE, ParentState, pruned_of, ready_of
+from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.manager.reconcile.storage.packed import unpacked
+from copyhold.manager.reconcile.storage.recover import recover
+from copyhold.manager.render.coercion import Schemas
+from copyhold.manager.render.pool import Renderer
+from copyhold.manager.transport import client
+from copyhold.policy.fairness import tenant_of
+from copyhold.policy.indexes import Tracked
+from copyhold.policy.inventory.layout import INLINE
+from copyhold.policy.kube.contents import grants_access
+from copyhold.policy.memory import source_bytes
+from copyhold.policy.plan.deletion import lacks_finalizer
+from copyhold.policy.plan.ownership.returning import orphans_of
+from copyhold.policy.settings import ControllerSettings
 
 log = structlog.get_logger("copyhold")
 

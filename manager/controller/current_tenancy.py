@@ -3,16 +3,16 @@
 import asyncio
 from collections.abc import Callable, Mapping, Set
 
-from apis.copyhold.tenant import KIND as TENANT
-from apis.meta import Manifest, older
-from apis.problems import Gone, Unavailable
-from manager.common.pacing import gathered
-from manager.controller.cache import Cache
-from manager.controller.handlers import cached_namespace, relevant_fields, resource_of, without_managed_fields
-from manager.kube.interfaces import ClusterReader, Resource
-from manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
-from manager.reconcile.planning.live import listed
-from policy.tenancy import Tenancy, TenantSource
+from copyhold.apis.copyhold.tenant import KIND as TENANT
+from copyhold.apis.meta import Manifest, older
+from copyhold.apis.problems import Gone, Unavailable
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.handlers import cached_namespace, relevant_fields, resource_of, without_managed_fields
+from copyhold.manager.kube.interfaces import ClusterReader, Resource
+from copyhold.manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
+from copyhold.manager.reconcile.planning.live import listed
+from copyhold.policy.tenancy import Tenancy, TenantSource
 
 FEW = 4
 """Up to this number of objects are read by name. A list grows with the cluster."""

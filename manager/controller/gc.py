@@ -2,22 +2,22 @@
 
 from collections.abc import AsyncIterator, Callable, Collection
 
-from apis.intent import Family
-from apis.kind import EVERY, parents
-from apis.meta import ACCOUNT_PREFIX, Key
-from apis.problems import Blocked, Problem, Stale
-from apis.reasons import Reason
-from manager.common.logs import logger
-from manager.common.pacing import paced
-from manager.kube.interfaces import Actor, Cluster, Resource
-from manager.reconcile.planning.index import TargetIndex
-from manager.reconcile.storage.leftovers import sweep as sweep_shards
-from policy.account import account_of
-from policy.plan.ownership.restore import was_restored
-from policy.ssa.origin import left_origin, origins
-from policy.ssa.orphaning import orphan_patch
-from policy.ssa.ownership import applied_by, may_exist
-from policy.ssa.permit_marks import permit_marks
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import EVERY, parents
+from copyhold.apis.meta import ACCOUNT_PREFIX, Key
+from copyhold.apis.problems import Blocked, Problem, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.manager.common.logs import logger
+from copyhold.manager.common.pacing import paced
+from copyhold.manager.kube.interfaces import Actor, Cluster, Resource
+from copyhold.manager.reconcile.planning.index import TargetIndex
+from copyhold.manager.reconcile.storage.leftovers import sweep as sweep_shards
+from copyhold.policy.account import account_of
+from copyhold.policy.plan.ownership.restore import was_restored
+from copyhold.policy.ssa.origin import left_origin, origins
+from copyhold.policy.ssa.orphaning import orphan_patch
+from copyhold.policy.ssa.ownership import applied_by, may_exist
+from copyhold.policy.ssa.permit_marks import permit_marks
 
 MAX_DEAD_PARENTS = 100
 """The maximum number of deleted parents that one sweep removes from one object."""

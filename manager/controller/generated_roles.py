@@ -19,20 +19,20 @@ from datetime import datetime, timedelta
 
 import structlog
 
-from apis.meta import RBAC, Key, Manifest
-from apis.problems import Forbidden
-from manager.controller.cache import Cache
-from manager.controller.prune_roles import PruneRoleChecks, read_grantee
-from manager.controller.queue import Queue
-from manager.controller.status_loop import StatusLoop
-from manager.election.elector import Elector
-from manager.kube.finalizers import set_finalizers
-from manager.kube.interfaces import Cluster, Event
-from manager.kube.resources import RBAC_RESOURCES
-from policy.account import exposure
-from policy.fairness import tenant_at
-from policy.kube.timestamps import parse_time
-from policy.rbac.generated import (
+from copyhold.apis.meta import RBAC, Key, Manifest
+from copyhold.apis.problems import Forbidden
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.prune_roles import PruneRoleChecks, read_grantee
+from copyhold.manager.controller.queue import Queue
+from copyhold.manager.controller.status_loop import StatusLoop
+from copyhold.manager.election.elector import Elector
+from copyhold.manager.kube.finalizers import set_finalizers
+from copyhold.manager.kube.interfaces import Cluster, Event
+from copyhold.manager.kube.resources import RBAC_RESOURCES
+from copyhold.policy.account import exposure
+from copyhold.policy.fairness import tenant_at
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.rbac.generated import (
     ENDS_WITH_PARENT,
     FINALIZER,
     GRACE,
@@ -43,8 +43,8 @@ from policy.rbac.generated import (
     is_template,
     parent_of_role,
 )
-from policy.rbac.prune_roles import PRUNE_ROLE, is_prune_role
-from policy.rbac.root_binding import (
+from copyhold.policy.rbac.prune_roles import PRUNE_ROLE, is_prune_role
+from copyhold.policy.rbac.root_binding import (
     ROLE_LIST,
     ROLE_NAMESPACES,
     is_edited_away,
@@ -55,8 +55,8 @@ from policy.rbac.root_binding import (
     naming_binding,
     root_binding,
 )
-from policy.tenancy import terminating
-from policy.upgrade.roles import awaits_parent, is_earlier_output
+from copyhold.policy.tenancy import terminating
+from copyhold.policy.upgrade.roles import awaits_parent, is_earlier_output
 
 log = structlog.get_logger("copyhold")
 

@@ -3,17 +3,17 @@
 from collections.abc import Callable
 from functools import partial
 
-from apis.copyhold.tenant import KIND as TENANT
-from apis.intent import Family
-from apis.kind import Kind, Parent
-from apis.meta import Manifest, Ref
-from manager.controller.cache import Cache
-from manager.controller.triggers import Triggers
-from manager.kube.interfaces import Event, Resource
-from manager.reconcile.storage.packed import packed
-from policy.kube import velero
-from policy.plan.deletion import lacks_finalizer
-from policy.tenancy import TenantSource
+from copyhold.apis.copyhold.tenant import KIND as TENANT
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import Kind, Parent
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.triggers import Triggers
+from copyhold.manager.kube.interfaces import Event, Resource
+from copyhold.manager.reconcile.storage.packed import packed
+from copyhold.policy.kube import velero
+from copyhold.policy.plan.deletion import lacks_finalizer
+from copyhold.policy.tenancy import TenantSource
 
 V2_FINALIZER_DELAY = 1.0
 """Seconds until the finalizer of a v2 instance is added again."""

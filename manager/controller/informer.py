@@ -8,11 +8,11 @@ from time import monotonic
 
 import structlog
 
-from apis.problems import Problem
-from apis.values import value_class
-from manager.kube.interfaces import Event, Resource
-from manager.kube.watch import Outage, WatchState
-from manager.kube.watch_view import Replace
+from copyhold.apis.problems import Problem
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.interfaces import Event, Resource
+from copyhold.manager.kube.watch import Outage, WatchState
+from copyhold.manager.kube.watch_view import Replace
 
 log = structlog.get_logger("copyhold")
 

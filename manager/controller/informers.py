@@ -25,30 +25,30 @@ from time import monotonic
 
 import structlog
 
-from apis.copyhold.tenant import KIND as TENANT
-from apis.intent import Family
-from apis.kind import EVERY, NATIVE, Kind, kinds, parents
-from apis.meta import MANAGED
-from apis.problems import Gone, Problem
-from manager.common.progress import ended
-from manager.controller.cache import Cache
-from manager.controller.handlers import EventHandlers, cached_namespace, relevant_fields, resource_of
-from manager.controller.informer import ChangeHandler, Informer, StateHandler
-from manager.controller.policy_repair import PolicyRepair
-from manager.controller.source_watches import SourceWatches
-from manager.controller.target_watch import TargetWatch
-from manager.controller.triggers import Triggers
-from manager.controller.wait_watches import WaitWatches
-from manager.kube.discovery import REFRESH_INTERVAL
-from manager.kube.interfaces import Cluster, Event, Listing, Resource
-from manager.kube.resources import CAPSULE_TENANTS, CRDS, NAMESPACES, RBAC_RESOURCES, SERVICE_ACCOUNTS
-from manager.kube.watch import WatchState, follow
-from manager.reconcile.context import Wait
-from manager.reconcile.planning.index import TargetIndex
-from manager.reconcile.rendering.sources import Source
-from policy.kube.history import in_etcd
-from policy.rbac.generated import is_for_controller
-from policy.tenancy import CAPSULE_CRD, TenantSource, terminating, why_unknown
+from copyhold.apis.copyhold.tenant import KIND as TENANT
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import EVERY, NATIVE, Kind, kinds, parents
+from copyhold.apis.meta import MANAGED
+from copyhold.apis.problems import Gone, Problem
+from copyhold.manager.common.progress import ended
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.handlers import EventHandlers, cached_namespace, relevant_fields, resource_of
+from copyhold.manager.controller.informer import ChangeHandler, Informer, StateHandler
+from copyhold.manager.controller.policy_repair import PolicyRepair
+from copyhold.manager.controller.source_watches import SourceWatches
+from copyhold.manager.controller.target_watch import TargetWatch
+from copyhold.manager.controller.triggers import Triggers
+from copyhold.manager.controller.wait_watches import WaitWatches
+from copyhold.manager.kube.discovery import REFRESH_INTERVAL
+from copyhold.manager.kube.interfaces import Cluster, Event, Listing, Resource
+from copyhold.manager.kube.resources import CAPSULE_TENANTS, CRDS, NAMESPACES, RBAC_RESOURCES, SERVICE_ACCOUNTS
+from copyhold.manager.kube.watch import WatchState, follow
+from copyhold.manager.reconcile.context import Wait
+from copyhold.manager.reconcile.planning.index import TargetIndex
+from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.policy.kube.history import in_etcd
+from copyhold.policy.rbac.generated import is_for_controller
+from copyhold.policy.tenancy import CAPSULE_CRD, TenantSource, terminating, why_unknown
 
 log = structlog.get_logger("copyhold")
 

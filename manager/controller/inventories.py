@@ -6,15 +6,15 @@ import asyncio
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, cast
 
-from apis.kind import Parent
-from apis.meta import Key
-from apis.record import Record
-from manager.controller.cache import Cache
-from manager.kube.interfaces import Cluster, ClusterReader
-from manager.reconcile.storage.inventory import Inventory
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.apis.record import Record
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.kube.interfaces import Cluster, ClusterReader
+from copyhold.manager.reconcile.storage.inventory import Inventory
 
 if TYPE_CHECKING:
-    from manager.reconcile.state import ParentState
+    from copyhold.manager.reconcile.state import ParentState
 
 
 class Inventories:

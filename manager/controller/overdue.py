@@ -4,11 +4,11 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 
-from apis.problems import Problem
-from manager.common.logs import logger
-from manager.controller.queue import Queue
-from manager.reconcile.pruning import early_revocation
-from manager.transport.client import REVOKING
+from copyhold.apis.problems import Problem
+from copyhold.manager.common.logs import logger
+from copyhold.manager.controller.queue import Queue
+from copyhold.manager.reconcile.pruning import early_revocation
+from copyhold.manager.transport.client import REVOKING
 
 CONCURRENT = 4
 

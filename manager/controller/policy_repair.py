@@ -5,7 +5,7 @@ from collections.abc import Awaitable, Callable
 
 import structlog
 
-from apis.problems import Problem
+from copyhold.apis.problems import Problem
 
 log = structlog.get_logger("copyhold")
 

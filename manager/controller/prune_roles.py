@@ -11,21 +11,21 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 
-from apis.copyhold.resourcepermit import KIND as PERMIT
-from apis.intent import Family
-from apis.kind import Kind, Parent, find
-from apis.meta import Key, Manifest, text_at
-from apis.problems import Gone, Problem
-from apis.record import Record
-from manager.controller.cache import Cache
-from manager.controller.inventories import Inventories
-from manager.kube.interfaces import ClusterReader, Resource
-from manager.kube.resources import RBAC_RESOURCES
-from policy.rbac.generated import is_template
-from policy.rbac.permissions import BINDINGS, Permission
-from policy.rbac.prune_roles import awaits_release, needs_old_role, patch_permissions
-from policy.rbac.root_binding import current_prune_bindings, root_binding
-from policy.tenancy import terminating
+from copyhold.apis.copyhold.resourcepermit import KIND as PERMIT
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import Kind, Parent, find
+from copyhold.apis.meta import Key, Manifest, text_at
+from copyhold.apis.problems import Gone, Problem
+from copyhold.apis.record import Record
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.inventories import Inventories
+from copyhold.manager.kube.interfaces import ClusterReader, Resource
+from copyhold.manager.kube.resources import RBAC_RESOURCES
+from copyhold.policy.rbac.generated import is_template
+from copyhold.policy.rbac.permissions import BINDINGS, Permission
+from copyhold.policy.rbac.prune_roles import awaits_release, needs_old_role, patch_permissions
+from copyhold.policy.rbac.root_binding import current_prune_bindings, root_binding
+from copyhold.policy.tenancy import terminating
 
 MAX_AGE = timedelta(seconds=10)
 """How long a read of an inventory is used."""

@@ -7,10 +7,10 @@ from dataclasses import dataclass, field
 from operator import countOf
 from time import monotonic
 
-from apis.parts import is_part
-from apis.values import value_class
-from policy.fairness import may_start
-from policy.plan.writing.backoff import follow
+from copyhold.apis.parts import is_part
+from copyhold.apis.values import value_class
+from copyhold.policy.fairness import may_start
+from copyhold.policy.plan.writing.backoff import follow
 
 SWEEP_PERIOD = 60.0
 """Seconds between two removals of the rate limits that have passed."""

@@ -4,29 +4,29 @@ from collections.abc import Callable, Iterable, Set
 from dataclasses import field, replace
 from functools import partial
 
-from apis.kind import Parent
-from apis.meta import older
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.common.plan_memory import PlanMemory
-from manager.common.source_budget import SourceBudget
-from manager.controller.current_tenancy import TenancyBarrier, current_tenancy
-from manager.controller.informers import Informers
-from manager.controller.inventories import Inventories
-from manager.controller.target_limit import TargetLimit
-from manager.controller.triggers import Triggers
-from manager.election.elector import Elector
-from manager.kube.interfaces import Cluster, Resource
-from manager.reconcile.actions.outcome import Outcome
-from manager.reconcile.context import Observer
-from manager.reconcile.planning.creation import check_creation
-from manager.reconcile.planning.plan_context import Dependencies, InstanceSource, PlanContext
-from manager.reconcile.planning.planner import Proposal
-from manager.reconcile.rendering.sources import Source
-from manager.reconcile.state import ParentState
-from manager.render.coercion import Schemas
-from manager.render.pool import Renderer
-from policy.settings import ControllerSettings
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import older
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.common.plan_memory import PlanMemory
+from copyhold.manager.common.source_budget import SourceBudget
+from copyhold.manager.controller.current_tenancy import TenancyBarrier, current_tenancy
+from copyhold.manager.controller.informers import Informers
+from copyhold.manager.controller.inventories import Inventories
+from copyhold.manager.controller.target_limit import TargetLimit
+from copyhold.manager.controller.triggers import Triggers
+from copyhold.manager.election.elector import Elector
+from copyhold.manager.kube.interfaces import Cluster, Resource
+from copyhold.manager.reconcile.actions.outcome import Outcome
+from copyhold.manager.reconcile.context import Observer
+from copyhold.manager.reconcile.planning.creation import check_creation
+from copyhold.manager.reconcile.planning.plan_context import Dependencies, InstanceSource, PlanContext
+from copyhold.manager.reconcile.planning.planner import Proposal
+from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.render.coercion import Schemas
+from copyhold.manager.render.pool import Renderer
+from copyhold.policy.settings import ControllerSettings
 
 
 @value_class

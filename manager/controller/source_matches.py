@@ -8,15 +8,15 @@ from typing import NamedTuple
 
 import orjson
 
-from apis.meta import Key
-from apis.selector import Selector
-from manager.apimachinery.meta import selectors
-from manager.apimachinery.meta.status import StatusError
-from manager.kube.interfaces import Event
-from manager.reconcile.rendering.sources import Source
-from policy.kube.contents import has_values
-from policy.kube.status_writes import Fingerprint, fingerprint, is_status_write
-from policy.tenancy import labels_of
+from copyhold.apis.meta import Key
+from copyhold.apis.selector import Selector
+from copyhold.manager.apimachinery.meta import selectors
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.kube.interfaces import Event
+from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.policy.kube.contents import has_values
+from copyhold.policy.kube.status_writes import Fingerprint, fingerprint, is_status_write
+from copyhold.policy.tenancy import labels_of
 
 RECENT = 1000
 """How many changes are kept for the sources that a running reconcile has read."""

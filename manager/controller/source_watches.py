@@ -8,10 +8,10 @@ from typing import Protocol
 
 import structlog
 
-from manager.controller.source_matches import SourceMatches
-from manager.controller.triggers import Triggers
-from manager.kube.interfaces import Event
-from manager.reconcile.rendering.sources import Source
+from copyhold.manager.controller.source_matches import SourceMatches
+from copyhold.manager.controller.triggers import Triggers
+from copyhold.manager.kube.interfaces import Event
+from copyhold.manager.reconcile.rendering.sources import Source
 
 log = structlog.get_logger("copyhold")
 

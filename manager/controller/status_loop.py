@@ -8,17 +8,17 @@ from time import monotonic
 
 import structlog
 
-from apis.kind import Kind, Parent
-from apis.meta import Manifest
-from apis.problems import Blocked, Gone, Invalid, Problem, Stale
-from apis.reasons import Reason
-from manager.controller.cache import Cache
-from manager.controller.queue import Queue
-from manager.election.elector import Elector
-from manager.kube.interfaces import Cluster
-from manager.reconcile.context import Observer
-from policy.kube.conditions import not_ready, unsaved
-from policy.kube.timestamps import format_time
+from copyhold.apis.kind import Kind, Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Gone, Invalid, Problem, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.queue import Queue
+from copyhold.manager.election.elector import Elector
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.reconcile.context import Observer
+from copyhold.policy.kube.conditions import not_ready, unsaved
+from copyhold.policy.kube.timestamps import format_time
 
 log = structlog.get_logger("copyhold")
 

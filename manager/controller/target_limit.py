@@ -6,13 +6,13 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
-from apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
-from manager.controller.cache import Cache
-from policy.plan.order import Plan
-from policy.plan.writing.target_limit import admitted, new_targets, within_limit
+from copyhold.apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
+from copyhold.manager.controller.cache import Cache
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.plan.writing.target_limit import admitted, new_targets, within_limit
 
 if TYPE_CHECKING:  # `copyhold rbac` needs no reconciler
-    from manager.reconcile.state import ParentState
+    from copyhold.manager.reconcile.state import ParentState
 
 
 @dataclass(slots=True)

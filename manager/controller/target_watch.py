@@ -3,12 +3,12 @@
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 
-from apis.meta import Key, older, split_api_version
-from manager.controller.triggers import Triggers
-from manager.kube.interfaces import Event, Listing, Resource
-from manager.kube.watch_view import places_of
-from manager.reconcile.planning.index import TargetIndex
-from policy.kube.jobs import JOB
+from copyhold.apis.meta import Key, older, split_api_version
+from copyhold.manager.controller.triggers import Triggers
+from copyhold.manager.kube.interfaces import Event, Listing, Resource
+from copyhold.manager.kube.watch_view import places_of
+from copyhold.manager.reconcile.planning.index import TargetIndex
+from copyhold.policy.kube.jobs import JOB
 
 
 @dataclass(slots=True)

@@ -2,9 +2,9 @@
 
 from dataclasses import dataclass
 
-from apis.meta import Key
-from manager.kube.interfaces import Event, Resource
-from policy.ssa.permit_marks import PermitMarks, permit_marks
+from copyhold.apis.meta import Key
+from copyhold.manager.kube.interfaces import Event, Resource
+from copyhold.policy.ssa.permit_marks import PermitMarks, permit_marks
 
 
 @dataclass(slots=True)

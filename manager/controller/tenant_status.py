@@ -2,15 +2,15 @@
 
 from collections.abc import Sequence
 
-from apis.copyhold.tenant import KIND
-from apis.copyhold.tenant import namespaces as selector_of
-from apis.meta import Manifest
-from apis.problems import Invalid
-from apis.reasons import Reason
-from manager.controller.status_loop import StatusLoop
-from policy.kube.conditions import condition
-from policy.kube.timestamps import format_time
-from policy.tenancy import Tenancy
+from copyhold.apis.copyhold.tenant import KIND
+from copyhold.apis.copyhold.tenant import namespaces as selector_of
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.controller.status_loop import StatusLoop
+from copyhold.policy.kube.conditions import condition
+from copyhold.policy.kube.timestamps import format_time
+from copyhold.policy.tenancy import Tenancy
 
 
 class TenantStatusLoop(StatusLoop[str]):

@@ -5,26 +5,26 @@ from dataclasses import dataclass, field, replace
 from itertools import chain
 from typing import TypedDict
 
-from apis.intent import Intent, Scope, ScopeKind
-from apis.kind import Parent
-from apis.meta import Key, Manifest
-from apis.parts import ANY_UNIT, part
-from apis.reasons import Reason
-from apis.record import SHARED
-from apis.values import value_class
-from manager.controller.cache import Cache, is_ready, visible_change
-from manager.controller.queue import Queue
-from manager.kube.interfaces import Event, Resource
-from manager.reconcile.last_plan import EVERY_UNIT, LastPlan
-from manager.reconcile.planning.index import TargetIndex
-from manager.reconcile.planning.plan_context import NO_UNIT
-from manager.reconcile.rendering.sources import Source
-from manager.reconcile.state import ParentState
-from policy.indexes import Index, tracked
-from policy.plan.dependencies import satisfies_applied_dependents, satisfies_dependents
-from policy.plan.exception_hooks import exception_hooks_of
-from policy.ssa.ownership import Live
-from policy.tenancy import BY_NAMESPACE, WITH_TENANTS, Tenancy, TenantSource, covers, in_scope, labels_of
+from copyhold.apis.intent import Intent, Scope, ScopeKind
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.parts import ANY_UNIT, part
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED
+from copyhold.apis.values import value_class
+from copyhold.manager.controller.cache import Cache, is_ready, visible_change
+from copyhold.manager.controller.queue import Queue
+from copyhold.manager.kube.interfaces import Event, Resource
+from copyhold.manager.reconcile.last_plan import EVERY_UNIT, LastPlan
+from copyhold.manager.reconcile.planning.index import TargetIndex
+from copyhold.manager.reconcile.planning.plan_context import NO_UNIT
+from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.policy.indexes import Index, tracked
+from copyhold.policy.plan.dependencies import satisfies_applied_dependents, satisfies_dependents
+from copyhold.policy.plan.exception_hooks import exception_hooks_of
+from copyhold.policy.ssa.ownership import Live
+from copyhold.policy.tenancy import BY_NAMESPACE, WITH_TENANTS, Tenancy, TenantSource, covers, in_scope, labels_of
 
 ANY_CHANGE_MATTERS = frozenset(
     {

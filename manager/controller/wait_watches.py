@@ -3,9 +3,9 @@
 from collections.abc import Callable, Hashable
 from itertools import islice
 
-from manager.controller.queue import Queue
-from manager.kube.interfaces import Event
-from manager.reconcile.context import Wait
+from copyhold.manager.controller.queue import Queue
+from copyhold.manager.kube.interfaces import Event
+from copyhold.manager.reconcile.context import Wait
 
 
 class WaitWatches:

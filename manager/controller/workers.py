@@ -5,10 +5,10 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from functools import partial
 
-from apis.problems import Unavailable
-from manager.common.progress import Progress
-from manager.controller.queue import Queue, Work
-from manager.render.long_renders import BEFORE_LONG_RENDER
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.common.progress import Progress
+from copyhold.manager.controller.queue import Queue, Work
+from copyhold.manager.render.long_renders import BEFORE_LONG_RENDER
 
 LONG_RENDERS = 8
 """How many reconciles can wait for a long render at a time. Each keeps its inputs in memory, so further ones are postponed."""

@@ -2,9 +2,9 @@
 
 from collections.abc import Iterator
 
-from apis.kind import EVERY, Kind, kinds
-from apis.meta import split_api_version
-from manager.kube.interfaces import Resource
+from copyhold.apis.kind import EVERY, Kind, kinds
+from copyhold.apis.meta import split_api_version
+from copyhold.manager.kube.interfaces import Resource
 
 VERBS = frozenset({"create", "delete", "get", "list", "patch", "update", "watch"})
 """The verbs of every kind in the table. Kinds that do not support get, patch and delete are left out."""

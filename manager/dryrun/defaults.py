@@ -6,15 +6,15 @@ from typing import Protocol, runtime_checkable
 
 import orjson
 
-from apis.crd import crd
-from apis.kind import find
-from apis.meta import Manifest
-from apis.problems import Gone
-from manager.apimachinery.crd import structural
-from manager.apimachinery.kinds import openapi
-from manager.apimachinery.strategy import Strategy, strategy
-from manager.dryrun.folder import Folder
-from manager.kube.interfaces import ClusterReader, Resource
+from copyhold.apis.crd import crd
+from copyhold.apis.kind import find
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Gone
+from copyhold.manager.apimachinery.crd import structural
+from copyhold.manager.apimachinery.kinds import openapi
+from copyhold.manager.apimachinery.strategy import Strategy, strategy
+from copyhold.manager.dryrun.folder import Folder
+from copyhold.manager.kube.interfaces import ClusterReader, Resource
 
 Defaulter = Callable[[Manifest], Manifest]
 

@@ -4,19 +4,19 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
 
-from apis import capsule
-from apis.intent import Family
-from apis.kind import find
-from apis.meta import Key, Manifest, text_at
-from apis.problems import Invalid
-from apis.reasons import Reason
-from manager.dryrun.folder import is_unapplied
-from manager.dryrun.layer import Layer
-from manager.dryrun.object_names import key_of, named_object
-from manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
-from manager.kube.resources import CAPSULE_TENANTS, CRDS, NAMESPACES
-from policy.kube.timestamps import format_time
-from policy.tenancy import labels_of
+from copyhold.apis import capsule
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import find
+from copyhold.apis.meta import Key, Manifest, text_at
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.dryrun.folder import is_unapplied
+from copyhold.manager.dryrun.layer import Layer
+from copyhold.manager.dryrun.object_names import key_of, named_object
+from copyhold.manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
+from copyhold.manager.kube.resources import CAPSULE_TENANTS, CRDS, NAMESPACES
+from copyhold.policy.kube.timestamps import format_time
+from copyhold.policy.tenancy import labels_of
 
 
 async def without_objects(reader: ClusterReader, names: Sequence[str], namespace: str, now: datetime) -> ClusterReader:

@@ -17,10 +17,10 @@ from typing import Any
 
 import orjson
 
-from apis.problems import Invalid
-from apis.reasons import Reason
-from manager.dryrun.syntax_errors import diagnose, duplicate_key, value_limit
-from manager.render.text import Unreadable, documents, whole
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.dryrun.syntax_errors import diagnose, duplicate_key, value_limit
+from copyhold.manager.render.text import Unreadable, documents, whole
 
 STDIN = "-"
 LARGEST = 64 * 1024 * 1024

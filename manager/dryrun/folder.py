@@ -12,23 +12,23 @@ from uuid import NAMESPACE_URL, uuid5
 
 import orjson
 
-from apis.copyhold.tenant import KIND as TENANT
-from apis.kind import find
-from apis.meta import ACCOUNTS_NAMESPACE, Key, Manifest, Ref, split_api_version, text_at
-from apis.problems import Blocked, Invalid
-from apis.reasons import Reason
-from apis.selector import Requirement, Selector
-from apis.suggest import did_you_mean_kind
-from manager.apimachinery.kinds.openapi import openapi_document
-from manager.apimachinery.meta import selectors
-from manager.apimachinery.meta.status import StatusError
-from manager.dryrun.builtin_kinds import VERBS, well_known
-from manager.dryrun.manifests import Found as Found
-from manager.dryrun.manifests import read as read
-from manager.kube.interfaces import Actor, Listing, Resource
-from policy.accounts_namespace import namespace_manifest
-from policy.ssa.payload import normalise
-from policy.tenancy import labels_of
+from copyhold.apis.copyhold.tenant import KIND as TENANT
+from copyhold.apis.kind import find
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE, Key, Manifest, Ref, split_api_version, text_at
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.selector import Requirement, Selector
+from copyhold.apis.suggest import did_you_mean_kind
+from copyhold.manager.apimachinery.kinds.openapi import openapi_document
+from copyhold.manager.apimachinery.meta import selectors
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.dryrun.builtin_kinds import VERBS, well_known
+from copyhold.manager.dryrun.manifests import Found as Found
+from copyhold.manager.dryrun.manifests import read as read
+from copyhold.manager.kube.interfaces import Actor, Listing, Resource
+from copyhold.policy.accounts_namespace import namespace_manifest
+from copyhold.policy.ssa.payload import normalise
+from copyhold.policy.tenancy import labels_of
 
 VERSION = "2"
 """The resourceVersion of an object that has none. A server never returns a lower one, and `1` means "create only"."""

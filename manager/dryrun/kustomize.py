@@ -4,9 +4,9 @@ import shlex
 import subprocess
 from pathlib import Path
 
-from apis.problems import Invalid
-from apis.reasons import Reason
-from manager.dryrun.files import decode, parse_one, read_text
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.dryrun.files import decode, parse_one, read_text
 
 NAMES = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 

@@ -1,7 +1,7 @@
 """The base class of the readers that change the answers of another `ClusterReader`."""
 
-from apis.meta import Manifest
-from manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
+from copyhold.apis.meta import Manifest
+from copyhold.manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
 
 
 class Layer:

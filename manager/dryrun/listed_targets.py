@@ -4,12 +4,12 @@ from collections import Counter
 from collections.abc import AsyncIterator, Iterable, Iterator
 from contextlib import asynccontextmanager, contextmanager, suppress
 
-from apis.meta import PARENT_PREFIX, Manifest, text_at
-from apis.problems import Problem
-from apis.record import Record
-from manager.dryrun.layer import Layer, only_metadata
-from manager.kube.interfaces import Actor, ClusterReader, Resource
-from manager.reconcile.planning.live import resource_of
+from copyhold.apis.meta import PARENT_PREFIX, Manifest, text_at
+from copyhold.apis.problems import Problem
+from copyhold.apis.record import Record
+from copyhold.manager.dryrun.layer import Layer, only_metadata
+from copyhold.manager.kube.interfaces import Actor, ClusterReader, Resource
+from copyhold.manager.reconcile.planning.live import resource_of
 
 FEWEST = 200
 """For a list, the API server visits all objects of the kind. Fewer targets than this are read one by one."""

@@ -5,13 +5,13 @@ from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from apis.meta import Manifest, Ref, text_at
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.dryrun.files import STDIN, name_of, parse, read_text
-from manager.dryrun.kustomize import build, kustomizations_in, listed_files
-from manager.dryrun.syntax_errors import ODD_SPACE
+from copyhold.apis.meta import Manifest, Ref, text_at
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.dryrun.files import STDIN, name_of, parse, read_text
+from copyhold.manager.dryrun.kustomize import build, kustomizations_in, listed_files
+from copyhold.manager.dryrun.syntax_errors import ODD_SPACE
 
 SUFFIXES = (".yaml", ".yml", ".json")
 

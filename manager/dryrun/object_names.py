@@ -2,15 +2,15 @@
 
 from collections.abc import Sequence
 
-from apis.meta import Key, Manifest, text_at
-from apis.problems import Gone, Invalid
-from apis.reasons import Reason
-from apis.suggest import did_you_mean
-from manager.dryrun.user_reads import Unreadable
-from manager.kube.interfaces import ClusterReader, Resource
-from manager.kube.resources import CAPSULE_TENANTS
-from manager.kube.restmapper import has_name
-from policy.plan.messages.failures import some
+from copyhold.apis.meta import Key, Manifest, text_at
+from copyhold.apis.problems import Gone, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.suggest import did_you_mean
+from copyhold.manager.dryrun.user_reads import Unreadable
+from copyhold.manager.kube.interfaces import ClusterReader, Resource
+from copyhold.manager.kube.resources import CAPSULE_TENANTS
+from copyhold.manager.kube.restmapper import has_name
+from copyhold.policy.plan.messages.failures import some
 
 
 def key_of(resource: Resource, manifest: Manifest) -> Key:

@@ -5,22 +5,22 @@ Each read still goes to the server, so a file cannot replace a missing permissio
 
 from collections.abc import Callable
 
-from apis.kind import find
-from apis.meta import Key, Manifest, Ref, split_api_version
-from apis.problems import Blocked, Gone, Invalid
-from apis.reasons import Reason
-from manager.apimachinery.kinds.reading import Undecodable
-from manager.dryrun.defaults import Defaulter, defaulter
-from manager.dryrun.folder import VERSION, Folder, selected_name, selector_of
-from manager.dryrun.layer import Layer, only_metadata
-from manager.dryrun.listed_targets import ListedTargets
-from manager.dryrun.object_names import key_of
-from manager.dryrun.preview import no_preview
-from manager.dryrun.user_reads import UserReads
-from manager.dryrun.validation import Validating
-from manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
-from policy.ssa.reapply import entries_after, reapplied
-from policy.tenancy import labels_of
+from copyhold.apis.kind import find
+from copyhold.apis.meta import Key, Manifest, Ref, split_api_version
+from copyhold.apis.problems import Blocked, Gone, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.apimachinery.kinds.reading import Undecodable
+from copyhold.manager.dryrun.defaults import Defaulter, defaulter
+from copyhold.manager.dryrun.folder import VERSION, Folder, selected_name, selector_of
+from copyhold.manager.dryrun.layer import Layer, only_metadata
+from copyhold.manager.dryrun.listed_targets import ListedTargets
+from copyhold.manager.dryrun.object_names import key_of
+from copyhold.manager.dryrun.preview import no_preview
+from copyhold.manager.dryrun.user_reads import UserReads
+from copyhold.manager.dryrun.validation import Validating
+from copyhold.manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
+from copyhold.policy.ssa.reapply import entries_after, reapplied
+from copyhold.policy.tenancy import labels_of
 
 Reapply = Callable[[Manifest, Manifest], Manifest]
 """Predicts a live object after a manifest is applied."""

@@ -3,14 +3,14 @@
 from collections.abc import Awaitable, Collection
 from dataclasses import replace
 
-from apis.meta import Key, Manifest
-from apis.problems import Gone, Problem
-from apis.values import value_class
-from manager.common.pacing import gathered
-from manager.dryrun.layer import Layer
-from manager.dryrun.object_names import key_of
-from manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
-from policy.removal.containers import is_container
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Gone, Problem
+from copyhold.apis.values import value_class
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.dryrun.layer import Layer
+from copyhold.manager.dryrun.object_names import key_of
+from copyhold.manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
+from copyhold.policy.removal.containers import is_container
 
 
 @value_class

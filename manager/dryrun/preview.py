@@ -26,29 +26,29 @@ from contextlib import suppress
 from dataclasses import field, replace
 from typing import TYPE_CHECKING, Any, Protocol
 
-from apis.intent import Identity
-from apis.meta import Manifest
-from apis.problems import Blocked, Conflict, Forbidden, Gone, ImpersonationDenied, Invalid, Problem, Rejected, Stale
-from apis.values import value_class
-from manager.dryrun.listed_targets import ListedTargets
-from manager.kube.interfaces import Actor, Cluster, Resource
-from manager.kube.permissions import is_allowed_for
-from manager.reconcile.applying.denials import Denials
-from manager.reconcile.applying.ssa import actor_for, must_read, proof_for, resource_for, send_apply, stored_entries
-from manager.reconcile.applying.transfer import PlannedTransfer
-from manager.reconcile.applying.writing import check_recreate
-from manager.reconcile.planning.creation import check_creation
-from manager.reconcile.planning.live import resource_of
-from policy.kube.deep_json import encode_json
-from policy.plan.decide import Decision, Owner, Verb
-from policy.plan.exception_hooks import exception_hooks_of
-from policy.plan.messages.denials import rbac_remedy
-from policy.plan.ownership.precedence import unforceable_conflicts
-from policy.plan.ownership.transfers import after_transfer, may_inherit, predicted_note
-from policy.plan.writing.apply_body import PreparedApply, to_apply
-from policy.plan.writing.recreation import changes_type
-from policy.plan.writing.rejections import leftovers, recreates, take_leftovers_patch, with_remedy
-from policy.plan.writing.write_options import (
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Conflict, Forbidden, Gone, ImpersonationDenied, Invalid, Problem, Rejected, Stale
+from copyhold.apis.values import value_class
+from copyhold.manager.dryrun.listed_targets import ListedTargets
+from copyhold.manager.kube.interfaces import Actor, Cluster, Resource
+from copyhold.manager.kube.permissions import is_allowed_for
+from copyhold.manager.reconcile.applying.denials import Denials
+from copyhold.manager.reconcile.applying.ssa import actor_for, must_read, proof_for, resource_for, send_apply, stored_entries
+from copyhold.manager.reconcile.applying.transfer import PlannedTransfer
+from copyhold.manager.reconcile.applying.writing import check_recreate
+from copyhold.manager.reconcile.planning.creation import check_creation
+from copyhold.manager.reconcile.planning.live import resource_of
+from copyhold.policy.kube.deep_json import encode_json
+from copyhold.policy.plan.decide import Decision, Owner, Verb
+from copyhold.policy.plan.exception_hooks import exception_hooks_of
+from copyhold.policy.plan.messages.denials import rbac_remedy
+from copyhold.policy.plan.ownership.precedence import unforceable_conflicts
+from copyhold.policy.plan.ownership.transfers import after_transfer, may_inherit, predicted_note
+from copyhold.policy.plan.writing.apply_body import PreparedApply, to_apply
+from copyhold.policy.plan.writing.recreation import changes_type
+from copyhold.policy.plan.writing.rejections import leftovers, recreates, take_leftovers_patch, with_remedy
+from copyhold.policy.plan.writing.write_options import (
     as_sole_owner,
     may_have_lost_entry,
     metadata_update,
@@ -57,18 +57,18 @@ from policy.plan.writing.write_options import (
     rebuilt_entries,
     without,
 )
-from policy.ssa.agreement import disputed
-from policy.ssa.entries import entries_of, entries_patch, with_entries
-from policy.ssa.fields import step
-from policy.ssa.hand_over import before_release
-from policy.ssa.merge_lists import Lists, merged_paths
-from policy.ssa.outcomes import after_create, remaining, with_owner
-from policy.ssa.ownership import field_manager
-from policy.ssa.payload import SERVER_SET, identity_only, is_mark
-from policy.ssa.simulate import fields_lost_on_release, held_by_others, simulate_apply
+from copyhold.policy.ssa.agreement import disputed
+from copyhold.policy.ssa.entries import entries_of, entries_patch, with_entries
+from copyhold.policy.ssa.fields import step
+from copyhold.policy.ssa.hand_over import before_release
+from copyhold.policy.ssa.merge_lists import Lists, merged_paths
+from copyhold.policy.ssa.outcomes import after_create, remaining, with_owner
+from copyhold.policy.ssa.ownership import field_manager
+from copyhold.policy.ssa.payload import SERVER_SET, identity_only, is_mark
+from copyhold.policy.ssa.simulate import fields_lost_on_release, held_by_others, simulate_apply
 
 if TYPE_CHECKING:  # it loads a part of the embedded cluster, which the Python library does not need
-    from manager.dryrun.folder import Folder
+    from copyhold.manager.dryrun.folder import Folder
 
 APPLIES = frozenset({Verb.CREATE, Verb.ADOPT, Verb.APPLY})
 

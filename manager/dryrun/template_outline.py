@@ -5,11 +5,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import fields, replace
 from typing import Any
 
-from apis.intent import Engine, Group, Query
-from apis.meta import Manifest
-from manager.dryrun.files import LARGEST
-from manager.render.text import Scalars, Unreadable, document
-from policy.rbac.placeholders import UNKNOWN, masked_text, masked_value
+from copyhold.apis.intent import Engine, Group, Query
+from copyhold.apis.meta import Manifest
+from copyhold.manager.dryrun.files import LARGEST
+from copyhold.manager.render.text import Scalars, Unreadable, document
+from copyhold.policy.rbac.placeholders import UNKNOWN, masked_text, masked_value
 
 _SEPARATOR = re.compile(r"^(?:---|\.\.\.)(?=\s|$)", re.MULTILINE)
 _KEY = re.compile(r"""["']?([A-Za-z]+)["']?:(?=\s|$)""")

@@ -3,12 +3,12 @@
 from collections.abc import Awaitable, Callable
 from functools import partial
 
-from apis.intent import Identity
-from apis.meta import Manifest
-from apis.problems import Blocked, Forbidden, Gone, ImpersonationDenied
-from apis.reasons import Reason
-from manager.dryrun.layer import Layer
-from manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Forbidden, Gone, ImpersonationDenied
+from copyhold.apis.reasons import Reason
+from copyhold.manager.dryrun.layer import Layer
+from copyhold.manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
 
 
 class Unreadable(Forbidden):

@@ -6,23 +6,23 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from typing import Any
 
-from apis.crd import crd
-from apis.intent import Creation
-from apis.kind import find
-from apis.meta import Manifest, Ref, text_at
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.suggest import did_you_mean
-from manager.apimachinery.crd.definitions import served_of
-from manager.apimachinery.kinds import openapi
-from manager.apimachinery.kinds.reading import At, GoType, Reading, Undecodable, json_path
-from manager.apimachinery.meta import causes
-from manager.apimachinery.meta.schema import Schema
-from manager.apimachinery.meta.status import Cause
-from manager.apimachinery.strategy import Strategy, strategy
-from manager.dryrun.folder import Folder
-from manager.dryrun.preview import APPLIES, Preview, Previewer
-from policy.plan.decide import Decision, Owner, Verb
+from copyhold.apis.crd import crd
+from copyhold.apis.intent import Creation
+from copyhold.apis.kind import find
+from copyhold.apis.meta import Manifest, Ref, text_at
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.suggest import did_you_mean
+from copyhold.manager.apimachinery.crd.definitions import served_of
+from copyhold.manager.apimachinery.kinds import openapi
+from copyhold.manager.apimachinery.kinds.reading import At, GoType, Reading, Undecodable, json_path
+from copyhold.manager.apimachinery.meta import causes
+from copyhold.manager.apimachinery.meta.schema import Schema
+from copyhold.manager.apimachinery.meta.status import Cause
+from copyhold.manager.apimachinery.strategy import Strategy, strategy
+from copyhold.manager.dryrun.folder import Folder
+from copyhold.manager.dryrun.preview import APPLIES, Preview, Previewer
+from copyhold.policy.plan.decide import Decision, Owner, Verb
 
 SHOWN = 5
 """The maximum number of errors that are shown for one object."""

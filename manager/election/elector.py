@@ -8,9 +8,9 @@ from contextlib import AbstractContextManager, nullcontext
 from time import monotonic
 from typing import Protocol
 
-from manager.election.lease import Fence
-from manager.kube.interfaces import WRITE_TIMEOUT
-from policy.election.membership import shard_of
+from copyhold.manager.election.lease import Fence
+from copyhold.manager.kube.interfaces import WRITE_TIMEOUT
+from copyhold.policy.election.membership import shard_of
 
 
 class Elector(Protocol):

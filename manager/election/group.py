@@ -3,12 +3,12 @@
 from collections.abc import Iterable
 from hashlib import sha256
 
-from apis.intent import Family
-from apis.kind import NATIVE, Kind
-from apis.meta import GROUP, Manifest
-from apis.values import value_class
-from policy.election.leases import MEMBER_PREFIX, SHARD_PREFIX
-from policy.election.placeholders import PLACEHOLDERS
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import NATIVE, Kind
+from copyhold.apis.meta import GROUP, Manifest
+from copyhold.apis.values import value_class
+from copyhold.policy.election.leases import MEMBER_PREFIX, SHARD_PREFIX
+from copyhold.policy.election.placeholders import PLACEHOLDERS
 
 LABEL = f"{GROUP}/crowd"
 FAMILIES = f"{GROUP}/families"

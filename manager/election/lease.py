@@ -19,12 +19,12 @@ from typing import NamedTuple
 
 import structlog
 
-from apis.meta import Manifest
-from apis.problems import Gone, Problem, Stale
-from manager.election.group import ElectionGroup
-from manager.kube.interfaces import Cluster, Resource
-from policy.election.attempts import Attempts
-from policy.election.leases import (
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Gone, Problem, Stale
+from copyhold.manager.election.group import ElectionGroup
+from copyhold.manager.kube.interfaces import Cluster, Resource
+from copyhold.policy.election.attempts import Attempts
+from copyhold.policy.election.leases import (
     ElectionState,
     Lease,
     LeaseAction,
@@ -44,8 +44,8 @@ from policy.election.leases import (
     step,
     stopping,
 )
-from policy.kube.history import marks_of, rewound
-from policy.upgrade.leases import CURRENT_PROTOCOL, PROTOCOL, is_outdated
+from copyhold.policy.kube.history import marks_of, rewound
+from copyhold.policy.upgrade.leases import CURRENT_PROTOCOL, PROTOCOL, is_outdated
 
 Clock = Callable[[], float]
 Connect = Callable[[], AbstractAsyncContextManager[Cluster]]

@@ -3,9 +3,9 @@
 from collections.abc import Iterable
 from datetime import datetime, timedelta
 
-from apis.meta import Manifest
-from policy.election.leases import MEMBER_PREFIX, SHARD_PREFIX
-from policy.election.placeholders import PLACEHOLDERS
+from copyhold.apis.meta import Manifest
+from copyhold.policy.election.leases import MEMBER_PREFIX, SHARD_PREFIX
+from copyhold.policy.election.placeholders import PLACEHOLDERS
 
 SKEW = 30.0
 """Seconds by which the clocks of this machine and of the controller may differ."""

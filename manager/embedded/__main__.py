@@ -8,13 +8,13 @@ from pathlib import Path
 
 import uvloop
 
-from manager.embedded.cluster import Embedded
-from manager.embedded.storage.journal import InUse
+from copyhold.manager.embedded.cluster import Embedded
+from copyhold.manager.embedded.storage.journal import InUse
 
 
 def main() -> int:
     """Start the cluster, print the path of its kubeconfig, and wait for a signal."""
-    parser = argparse.ArgumentParser(prog="python -m manager.embedded", description=__doc__)
+    parser = argparse.ArgumentParser(prog="python -m copyhold.manager.embedded", description=__doc__)
     parser.add_argument("--port", type=int, default=0, help="on loopback; any free one by default")
     parser.add_argument("--data", type=Path, help="a folder that keeps everything; in memory by default")
     parser.add_argument("--kubeconfig", type=Path, default=Path("kubeconfig"), help="the file to write")

@@ -14,16 +14,16 @@ from typing import Self
 
 import orjson
 
-from manager.apimachinery.meta.attributes import MASTERS, User
-from manager.embedded import kubeconfig
-from manager.embedded.apiserver.assembly import assemble
-from manager.embedded.apiserver.bootstrap import bootstrap
-from manager.embedded.apiserver.http import HOST, HttpServer, Intercept
-from manager.embedded.apiserver.server import ApiServer
-from manager.embedded.apiserver.tls import Authority, new_authority, server_context
-from manager.embedded.controllers import Controllers
-from manager.embedded.storage.journal import Journal
-from manager.embedded.storage.store import WINDOW, Store
+from copyhold.manager.apimachinery.meta.attributes import MASTERS, User
+from copyhold.manager.embedded import kubeconfig
+from copyhold.manager.embedded.apiserver.assembly import assemble
+from copyhold.manager.embedded.apiserver.bootstrap import bootstrap
+from copyhold.manager.embedded.apiserver.http import HOST, HttpServer, Intercept
+from copyhold.manager.embedded.apiserver.server import ApiServer
+from copyhold.manager.embedded.apiserver.tls import Authority, new_authority, server_context
+from copyhold.manager.embedded.controllers import Controllers
+from copyhold.manager.embedded.storage.journal import Journal
+from copyhold.manager.embedded.storage.store import WINDOW, Store
 
 ADMIN = "admin"
 

@@ -27,13 +27,13 @@ from functools import partial
 from pathlib import Path
 from typing import Self
 
-from apis.values import value_class
-from manager.apimachinery.meta.status import StatusError, expired
-from manager.embedded.apiserver.http import Cut, Fault, Intercept
-from manager.embedded.apiserver.server import Answer, failure
-from manager.embedded.apiserver.watching import Watch, error_line
-from manager.embedded.cluster import Embedded
-from manager.embedded.meta.request import Reply, Request, place
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.meta.status import StatusError, expired
+from copyhold.manager.embedded.apiserver.http import Cut, Fault, Intercept
+from copyhold.manager.embedded.apiserver.server import Answer, failure
+from copyhold.manager.embedded.apiserver.watching import Watch, error_line
+from copyhold.manager.embedded.cluster import Embedded
+from copyhold.manager.embedded.meta.request import Reply, Request, place
 
 _REASONS = {
     410: ("Expired", "The resourceVersion for the provided request is too old."),

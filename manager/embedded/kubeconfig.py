@@ -6,10 +6,10 @@ from pathlib import Path
 
 import yaml
 
-from apis.meta import Manifest
-from apis.problems import Invalid
-from apis.reasons import Reason
-from manager.common.yaml_writer import to_yaml
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.common.yaml_writer import to_yaml
 
 NAME = "copyhold"
 """The name of the cluster, user and context. It identifies the files that Copyhold wrote."""

@@ -3,10 +3,10 @@
 import re
 from urllib.parse import quote
 
-from apis.problems import Invalid
-from apis.reasons import Reason
-from manager.kube.errors import RequestInfo
-from manager.kube.interfaces import Resource
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.errors import RequestInfo
+from copyhold.manager.kube.interfaces import Resource
 
 
 def request_info(

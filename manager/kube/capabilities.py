@@ -6,9 +6,9 @@ from time import monotonic
 
 import orjson
 
-from manager.kube.discovery import REFRESH_INTERVAL, Discovery
-from manager.kube.interfaces import Cluster
-from policy.kube.capabilities import Capabilities, ServedKind
+from copyhold.manager.kube.discovery import REFRESH_INTERVAL, Discovery
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.policy.kube.capabilities import Capabilities, ServedKind
 
 
 class CapabilityReader:

@@ -18,22 +18,22 @@ from urllib.parse import quote, urlencode
 
 import orjson
 
-from apis.meta import PARENT_EXTRA, RESTRICTED, Manifest
-from apis.problems import AlreadyExists, Blocked, Expired, Gone, Invalid, Problem, Unavailable
-from apis.reasons import Reason
-from manager.common.plan_memory import check_limit, keep
-from manager.common.source_budget import READING
-from manager.kube import retries
-from manager.kube.addressing import collection_path, object_path, request_info
-from manager.kube.discovery import Discovery
-from manager.kube.errors import RequestInfo, problem, unexpected
-from manager.kube.interfaces import Actor, Applied, Event, Listing, Resource
-from manager.kube.responses import parse_event, parse_object, with_kind
-from manager.kube.warnings import Warnings
-from manager.transport.client import READ_TIMEOUT, TIMEOUT, Client
-from manager.transport.connections import NoHeaders
-from manager.transport.endpoint import Response
-from policy.kube.deep_json import encode_json, limit_depth
+from copyhold.apis.meta import PARENT_EXTRA, RESTRICTED, Manifest
+from copyhold.apis.problems import AlreadyExists, Blocked, Expired, Gone, Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.common.plan_memory import check_limit, keep
+from copyhold.manager.common.source_budget import READING
+from copyhold.manager.kube import retries
+from copyhold.manager.kube.addressing import collection_path, object_path, request_info
+from copyhold.manager.kube.discovery import Discovery
+from copyhold.manager.kube.errors import RequestInfo, problem, unexpected
+from copyhold.manager.kube.interfaces import Actor, Applied, Event, Listing, Resource
+from copyhold.manager.kube.responses import parse_event, parse_object, with_kind
+from copyhold.manager.kube.warnings import Warnings
+from copyhold.manager.transport.client import READ_TIMEOUT, TIMEOUT, Client
+from copyhold.manager.transport.connections import NoHeaders
+from copyhold.manager.transport.endpoint import Response
+from copyhold.policy.kube.deep_json import encode_json, limit_depth
 
 PAGE = 500
 """The number of objects in one page of a list."""

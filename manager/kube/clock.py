@@ -13,7 +13,7 @@ from datetime import UTC, datetime, timedelta
 from email.utils import parsedate_to_datetime
 from functools import lru_cache
 
-from apis.values import value_class
+from copyhold.apis.values import value_class
 
 DRIFT = 0.001
 """The largest drift between two clocks, in seconds per second. Each clock may be slewed by 500 ppm."""

@@ -12,15 +12,15 @@ from functools import cache, partial
 from pathlib import Path
 from typing import Any, cast
 
-from apis.problems import Invalid, Problem, Unavailable
-from apis.reasons import Reason
-from manager.kube.auth.files import select
-from manager.kube.auth.plugin import EXEC_TIMEOUT
-from manager.kube.auth.renewal import PACE, RENEW_MARGIN, REREAD, ClusterTls, Kubeconfig, TokenFile
-from manager.kube.auth.resolve import read_authority, resolve, resolve_server
-from manager.transport.endpoint import Anonymous, As, Credentials, Endpoint
-from manager.transport.proxy import Proxy, Url, from_environment, parse_proxy, parse_url
-from manager.transport.tls import client_context, trust
+from copyhold.apis.problems import Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.auth.files import select
+from copyhold.manager.kube.auth.plugin import EXEC_TIMEOUT
+from copyhold.manager.kube.auth.renewal import PACE, RENEW_MARGIN, REREAD, ClusterTls, Kubeconfig, TokenFile
+from copyhold.manager.kube.auth.resolve import read_authority, resolve, resolve_server
+from copyhold.manager.transport.endpoint import Anonymous, As, Credentials, Endpoint
+from copyhold.manager.transport.proxy import Proxy, Url, from_environment, parse_proxy, parse_url
+from copyhold.manager.transport.tls import client_context, trust
 
 __all__ = ["EXEC_TIMEOUT", "PACE", "RENEW_MARGIN", "REREAD", "Kubeconfig", "TokenFile"]
 __all__ += ["from_kubeconfig", "in_cluster", "load", "main", "read"]

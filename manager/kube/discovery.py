@@ -12,13 +12,13 @@ from typing import Any
 
 import orjson
 
-from apis.advice import advised
-from apis.meta import split_api_version
-from apis.problems import Blocked, Forbidden, Gone, Unavailable
-from apis.reasons import Reason
-from apis.suggest import did_you_mean_kind
-from apis.values import value_class
-from manager.kube.interfaces import Resource
+from copyhold.apis.advice import advised
+from copyhold.apis.meta import split_api_version
+from copyhold.apis.problems import Blocked, Forbidden, Gone, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.suggest import did_you_mean_kind
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.interfaces import Resource
 
 REFRESH_INTERVAL = 3.0
 """The minimum number of seconds between two reloads that cache misses cause."""

@@ -6,14 +6,14 @@ from dataclasses import replace
 from time import monotonic
 from urllib.parse import quote, urlencode
 
-from apis.meta import Manifest, Ref
-from apis.problems import Blocked, Conflict, Gone, Invalid, Stale, Unavailable
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.kube.client import ApiCluster
-from manager.kube.errors import RequestInfo
-from manager.kube.interfaces import Resource
-from policy.kube.deep_json import encode_json
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.problems import Blocked, Conflict, Gone, Invalid, Stale, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.errors import RequestInfo
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.policy.kube.deep_json import encode_json
 
 MANAGER = "copyhold-hands"
 """The default field manager for applies and edits."""

@@ -29,8 +29,8 @@ from typing import Any
 
 import orjson
 
-from apis.advice import advised
-from apis.problems import (
+from copyhold.apis.advice import advised
+from copyhold.apis.problems import (
     REVERT,
     AlreadyExists,
     Blocked,
@@ -48,8 +48,8 @@ from apis.problems import (
     TooLarge,
     Unavailable,
 )
-from apis.reasons import Reason
-from apis.values import value_class
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
 
 LIMIT = 600
 """The maximum length of a message, in characters."""

@@ -2,9 +2,9 @@
 
 from collections.abc import Collection
 
-from apis.meta import Manifest
-from manager.kube.interfaces import Cluster, Resource
-from policy.ssa.entries import version_test
+from copyhold.apis.meta import Manifest
+from copyhold.manager.kube.interfaces import Cluster, Resource
+from copyhold.policy.ssa.entries import version_test
 
 
 async def set_finalizers(

@@ -3,11 +3,11 @@
 import asyncio
 from collections.abc import Callable
 
-from apis.meta import Manifest
-from apis.problems import Problem
-from manager.kube.interfaces import Cluster, Event, Listing, Resource
-from manager.kube.watch import WatchState, follow
-from manager.kube.watch_view import Replace
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Problem
+from copyhold.manager.kube.interfaces import Cluster, Event, Listing, Resource
+from copyhold.manager.kube.watch import WatchState, follow
+from copyhold.manager.kube.watch_view import Replace
 
 
 async def first_version(

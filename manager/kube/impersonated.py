@@ -8,12 +8,12 @@ import re
 from typing import Any
 from urllib.parse import unquote
 
-from apis.problems import ImpersonationDenied
-from manager.kube.client import ApiCluster
-from manager.kube.errors import RequestInfo
-from manager.kube.permissions import is_allowed
-from manager.transport.client import Client
-from manager.transport.endpoint import Response
+from copyhold.apis.problems import ImpersonationDenied
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.errors import RequestInfo
+from copyhold.manager.kube.permissions import is_allowed
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.endpoint import Response
 
 _HEADER = re.compile(r"^Impersonate-([^:]+): (.*)\r$", re.MULTILINE)
 _AUTHENTICATION = "authentication.k8s.io"

@@ -4,9 +4,9 @@ from collections.abc import AsyncGenerator, AsyncIterator, Callable
 from dataclasses import field
 from typing import Protocol, runtime_checkable
 
-from apis.intent import Identity
-from apis.meta import Manifest
-from apis.values import value_class
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
 
 WRITE_TIMEOUT = 10.0
 """Seconds after which a write whose connection was closed can no longer be executed. The API server cancels it at that moment."""

@@ -15,14 +15,14 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import unquote
 
-from apis.problems import Invalid, Problem, Unavailable
-from apis.reasons import Reason
-from manager.kube.auth.plugin import EXEC_TIMEOUT
-from manager.kube.auth.renewal import ClusterTls, Failures
-from manager.kube.auth.resolve import SERVER_NAME, fits_header
-from manager.kube.config import verified
-from manager.transport.endpoint import As, Credentials, Endpoint
-from manager.transport.proxy import Proxy, Url, is_excluded, parse_proxy, parse_url
+from copyhold.apis.problems import Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.auth.plugin import EXEC_TIMEOUT
+from copyhold.manager.kube.auth.renewal import ClusterTls, Failures
+from copyhold.manager.kube.auth.resolve import SERVER_NAME, fits_header
+from copyhold.manager.kube.config import verified
+from copyhold.manager.transport.endpoint import As, Credentials, Endpoint
+from copyhold.manager.transport.proxy import Proxy, Url, is_excluded, parse_proxy, parse_url
 
 Headers = list[tuple[str, str]]
 Pair = tuple[str, str]

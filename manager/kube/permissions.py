@@ -1,11 +1,11 @@
 """Asks the API server what the client's own user, or a ServiceAccount, may do."""
 
-from apis.intent import Identity
-from apis.meta import Manifest
-from apis.problems import Forbidden
-from manager.common.logs import logger
-from manager.kube.interfaces import Cluster, Resource
-from policy.account import groups_of
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Forbidden
+from copyhold.manager.common.logs import logger
+from copyhold.manager.kube.interfaces import Cluster, Resource
+from copyhold.policy.account import groups_of
 
 REVIEW = Resource("authorization.k8s.io", "v1", "SelfSubjectAccessReview", "selfsubjectaccessreviews", namespaced=False)
 REVIEWS = Resource("authorization.k8s.io", "v1", "SubjectAccessReview", "subjectaccessreviews", namespaced=False)

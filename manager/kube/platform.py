@@ -5,11 +5,11 @@ from dataclasses import replace
 
 import orjson
 
-from manager.kube.interfaces import Cluster
-from manager.kube.resources import NAMESPACES
-from policy.platforms import detected_preset, recognise
-from policy.settings import ControllerSettings
-from policy.tenancy import labels_of
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.kube.resources import NAMESPACES
+from copyhold.policy.platforms import detected_preset, recognise
+from copyhold.policy.settings import ControllerSettings
+from copyhold.policy.tenancy import labels_of
 
 
 async def with_platform(cluster: Cluster, settings: ControllerSettings) -> ControllerSettings:

@@ -7,14 +7,14 @@ a tenant could create a namespace with that name.
 from collections.abc import Mapping
 from typing import Any
 
-from apis.intent import Identity
-from apis.meta import RBAC, Manifest
-from apis.problems import Forbidden, Gone, Invalid
-from manager.kube.interfaces import ClusterReader
-from manager.kube.resources import CONFIG_MAPS, LEASES, RBAC_RESOURCES
-from policy.account import Accounts
-from policy.election.leases import SHARD_LEASES
-from policy.published_settings import PublishedSettings, combine, parse
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import RBAC, Manifest
+from copyhold.apis.problems import Forbidden, Gone, Invalid
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.kube.resources import CONFIG_MAPS, LEASES, RBAC_RESOURCES
+from copyhold.policy.account import Accounts
+from copyhold.policy.election.leases import SHARD_LEASES
+from copyhold.policy.published_settings import PublishedSettings, combine, parse
 
 NAME = "copyhold-settings"
 """The name of the ConfigMap, and of the roles and bindings that let users find and read it."""

@@ -1,8 +1,8 @@
 """The resources that the controller addresses without discovery."""
 
-from apis import capsule
-from apis.meta import GROUP, RBAC
-from manager.kube.interfaces import Resource
+from copyhold.apis import capsule
+from copyhold.apis.meta import GROUP, RBAC
+from copyhold.manager.kube.interfaces import Resource
 
 CONFIG_MAPS = Resource("", "v1", "ConfigMap", "configmaps", namespaced=True)
 NAMESPACES = Resource("", "v1", "Namespace", "namespaces", namespaced=False)

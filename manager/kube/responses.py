@@ -1,11 +1,11 @@
 """Reads the objects in the API server's successful responses. A body of another form is Unavailable."""
 
-from apis.meta import Manifest
-from apis.problems import Unavailable
-from manager.kube.errors import RequestInfo, event_problem, unexpected
-from manager.kube.interfaces import Event, Resource
-from manager.transport.endpoint import Response
-from policy.kube.deep_json import decode_json, limit_depth
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.kube.errors import RequestInfo, event_problem, unexpected
+from copyhold.manager.kube.interfaces import Event, Resource
+from copyhold.manager.transport.endpoint import Response
+from copyhold.policy.kube.deep_json import decode_json, limit_depth
 
 
 def parse_object(request: RequestInfo, response: Response) -> Manifest:

@@ -2,11 +2,11 @@
 
 from collections.abc import Iterable, Iterator
 
-from apis.problems import Invalid
-from apis.reasons import Reason
-from manager.kube.client import ApiCluster
-from manager.kube.discovery import ACCEPT, catalogue
-from manager.kube.interfaces import Resource
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.discovery import ACCEPT, catalogue
+from copyhold.manager.kube.interfaces import Resource
 
 
 async def resolve_kind(cluster: ApiCluster, word: str) -> Resource:

@@ -6,10 +6,10 @@ These are the rules of client-go, plus a 429 without Retry-After, and a read tha
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 
-from apis.problems import Problem
-from manager.kube.errors import is_status
-from manager.transport.connections import Dropped, Interrupted
-from manager.transport.endpoint import Response
+from copyhold.apis.problems import Problem
+from copyhold.manager.kube.errors import is_status
+from copyhold.manager.transport.connections import Dropped, Interrupted
+from copyhold.manager.transport.endpoint import Response
 
 RETRIES = 10
 """How many times a request is retried."""

@@ -1,8 +1,8 @@
 """Refuses an API server that is older than the oldest supported Kubernetes."""
 
-from apis.problems import Blocked, Forbidden, Gone
-from apis.reasons import Reason
-from manager.kube.client import ApiCluster
+from copyhold.apis.problems import Blocked, Forbidden, Gone
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.client import ApiCluster
 
 OLDEST = (1, 31)
 """The first version that has both ValidatingAdmissionPolicies and selectable fields for custom resources."""

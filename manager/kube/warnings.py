@@ -3,7 +3,7 @@
 import re
 from collections.abc import Callable, Iterator
 
-from manager.kube.errors import RequestInfo
+from copyhold.manager.kube.errors import RequestInfo
 
 KEPT = 1000
 """How many different warnings are recorded. An older one is reported again."""

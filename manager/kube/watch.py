@@ -21,11 +21,11 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Any, NoReturn
 
-from apis.problems import Expired, Forbidden, Gone, Problem, Unavailable
-from apis.values import value_class
-from manager.kube.interfaces import Cluster, Event, Listing, Pager, Resource
-from manager.kube.watch_view import Handler, View
-from manager.transport.connections import Interrupted
+from copyhold.apis.problems import Expired, Forbidden, Gone, Problem, Unavailable
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.interfaces import Cluster, Event, Listing, Pager, Resource
+from copyhold.manager.kube.watch_view import Handler, View
+from copyhold.manager.transport.connections import Interrupted
 
 FIRST = 0.5
 LAST = 10.0

@@ -4,11 +4,11 @@ from collections.abc import AsyncGenerator, Callable, Container
 from contextlib import aclosing
 from dataclasses import dataclass
 
-from apis.meta import Manifest, older
-from apis.values import value_class
-from manager.common.pacing import paced
-from manager.kube.interfaces import Event, Listing, Resource
-from policy.kube.history import continues, mark_of, marks_of, place_of, rewound
+from copyhold.apis.meta import Manifest, older
+from copyhold.apis.values import value_class
+from copyhold.manager.common.pacing import paced
+from copyhold.manager.kube.interfaces import Event, Listing, Resource
+from copyhold.policy.kube.history import continues, mark_of, marks_of, place_of, rewound
 
 
 @value_class

@@ -7,9 +7,9 @@ from datetime import UTC, datetime
 
 from pydantic import ValidationError
 
-from apis.copyhold.policy import ResourcePolicy
-from apis.intent import CALLER, Identity
-from manager.library.errors import InvalidInput
+from copyhold.apis.copyhold.policy import ResourcePolicy
+from copyhold.apis.intent import CALLER, Identity
+from copyhold.manager.library.errors import InvalidInput
 
 _ACCOUNT = re.compile(r"([a-z0-9][-a-z0-9]{0,62})/([a-z0-9][-.a-z0-9]{0,252})")
 _CONDITION_TYPE = re.compile(r"([a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?")

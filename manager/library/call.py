@@ -5,47 +5,47 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 
-from apis.intent import CALLER, Deletion, Group, Identity, Intent, Scope, ScopeKind
-from apis.kind import Kind, Parent
-from apis.meta import Key, Manifest, Model, Ref
-from apis.problems import Blocked, Invalid, Problem, Stale
-from apis.reasons import Reason
-from apis.record import Record
-from apis.values import value_class
-from manager.client.inspect.plan_report import PlannedTarget
-from manager.kube.addressing import object_path
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Actor, Resource
-from manager.library import cascade, errors, report
-from manager.library.cluster import OwnerCluster
-from manager.library.expiry import note_ends, prune_ended
-from manager.library.groups import Group as GivenGroup
-from manager.library.groups import lower, lower_valid
-from manager.library.loading import NOT_INSTALLED, NOT_PERMITTED, context_of, is_lost, load, stored_records
-from manager.library.objects import GivenOwner
-from manager.library.planning import plan_owner
-from manager.library.protection import find_protection, for_pruning
-from manager.library.references import resolvable
-from manager.library.revocation import Revocation
-from manager.library.scheduler import SingleCall
-from manager.reconcile.actions.outcome import Outcome
-from manager.reconcile.applying.apply import Save, set_finalizer
-from manager.reconcile.context import Clock, Observer, ReconcileContext, Result
-from manager.reconcile.hooks import Hooks
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.pruning.prune import prune_all
-from manager.reconcile.reconciler import reconcile
-from manager.reconcile.reporting.status import StatusInput
-from manager.reconcile.state import WHOLE, ParentState
-from manager.reconcile.storage.inventory import Inventory
-from manager.render.coercion import Schemas
-from policy.kube.contents import grants_access, has_data
-from policy.kube.timestamps import format_time, parse_time
-from policy.owner_status import ITEMS, READY, ready_in
-from policy.plan.messages.hints import health_hints
-from policy.plan.order import Plan
-from policy.removal.expiry import has_ended, never_orphaned, revocable, seconds_left, with_ends
-from policy.ssa.ownership import library_prefix
+from copyhold.apis.intent import CALLER, Deletion, Group, Identity, Intent, Scope, ScopeKind
+from copyhold.apis.kind import Kind, Parent
+from copyhold.apis.meta import Key, Manifest, Model, Ref
+from copyhold.apis.problems import Blocked, Invalid, Problem, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.manager.client.inspect.plan_report import PlannedTarget
+from copyhold.manager.kube.addressing import object_path
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Actor, Resource
+from copyhold.manager.library import cascade, errors, report
+from copyhold.manager.library.cluster import OwnerCluster
+from copyhold.manager.library.expiry import note_ends, prune_ended
+from copyhold.manager.library.groups import Group as GivenGroup
+from copyhold.manager.library.groups import lower, lower_valid
+from copyhold.manager.library.loading import NOT_INSTALLED, NOT_PERMITTED, context_of, is_lost, load, stored_records
+from copyhold.manager.library.objects import GivenOwner
+from copyhold.manager.library.planning import plan_owner
+from copyhold.manager.library.protection import find_protection, for_pruning
+from copyhold.manager.library.references import resolvable
+from copyhold.manager.library.revocation import Revocation
+from copyhold.manager.library.scheduler import SingleCall
+from copyhold.manager.reconcile.actions.outcome import Outcome
+from copyhold.manager.reconcile.applying.apply import Save, set_finalizer
+from copyhold.manager.reconcile.context import Clock, Observer, ReconcileContext, Result
+from copyhold.manager.reconcile.hooks import Hooks
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.pruning.prune import prune_all
+from copyhold.manager.reconcile.reconciler import reconcile
+from copyhold.manager.reconcile.reporting.status import StatusInput
+from copyhold.manager.reconcile.state import WHOLE, ParentState
+from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.manager.render.coercion import Schemas
+from copyhold.policy.kube.contents import grants_access, has_data
+from copyhold.policy.kube.timestamps import format_time, parse_time
+from copyhold.policy.owner_status import ITEMS, READY, ready_in
+from copyhold.policy.plan.messages.hints import health_hints
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.removal.expiry import has_ended, never_orphaned, revocable, seconds_left, with_ends
+from copyhold.policy.ssa.ownership import library_prefix
 
 OUTDATED = "a newer generation has been reconciled: read the owner again, and rebuild the groups"
 

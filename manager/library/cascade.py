@@ -13,21 +13,21 @@ from collections.abc import Mapping
 from typing import NamedTuple
 from urllib.parse import urlencode
 
-from apis.intent import Deletion
-from apis.kind import Parent
-from apis.meta import Key, Manifest
-from apis.problems import Blocked, Expired, Gone, Invalid
-from apis.record import Record
-from manager.common.pacing import gathered
-from manager.kube.addressing import collection_path
-from manager.kube.interfaces import Actor
-from manager.library.cluster import OwnerCluster
-from manager.reconcile.planning.live import read_metadata, resource_of
-from policy.kube.contents import has_data
-from policy.kube.deep_json import decode_json, limit_depth
-from policy.plan.deletion import ORPHANING
-from policy.plan.messages.failures import some
-from policy.ssa.references import has_lost_reference, refers_to
+from copyhold.apis.intent import Deletion
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Blocked, Expired, Gone, Invalid
+from copyhold.apis.record import Record
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.kube.addressing import collection_path
+from copyhold.manager.kube.interfaces import Actor
+from copyhold.manager.library.cluster import OwnerCluster
+from copyhold.manager.reconcile.planning.live import read_metadata, resource_of
+from copyhold.policy.kube.contents import has_data
+from copyhold.policy.kube.deep_json import decode_json, limit_depth
+from copyhold.policy.plan.deletion import ORPHANING
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.ssa.references import has_lost_reference, refers_to
 
 VERSIONS = 32
 """How many earlier versions of a deleted owner are read at most."""

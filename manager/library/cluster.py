@@ -6,18 +6,18 @@ from datetime import UTC, datetime
 from textwrap import indent
 from typing import Any
 
-from apis.intent import CALLER
-from apis.meta import FINALIZER, GROUP, Key, Manifest
-from apis.problems import Blocked, Forbidden, Gone, Rejected, Stale
-from apis.reasons import Reason
-from apis.record import Record
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Actor, Applied, Resource
-from manager.library import errors
-from manager.library.objects import GivenOwner
-from manager.library.protection import Protection
-from policy.kube.timestamps import format_time
-from policy.owner_status import SCHEMA, as_parent, other_writer, owner_patch, pruned_fields, sample, with_writer
+from copyhold.apis.intent import CALLER
+from copyhold.apis.meta import FINALIZER, GROUP, Key, Manifest
+from copyhold.apis.problems import Blocked, Forbidden, Gone, Rejected, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Actor, Applied, Resource
+from copyhold.manager.library import errors
+from copyhold.manager.library.objects import GivenOwner
+from copyhold.manager.library.protection import Protection
+from copyhold.policy.kube.timestamps import format_time
+from copyhold.policy.owner_status import SCHEMA, as_parent, other_writer, owner_patch, pruned_fields, sample, with_writer
 
 DATA_KEPT = "it may contain data, and the owner has a newer generation: read the owner again, and rebuild the groups"
 

@@ -5,10 +5,10 @@ import os
 from collections.abc import Mapping
 from typing import Protocol
 
-from manager.kube.config import load
-from manager.kube.official import from_official
-from manager.library.errors import ConfigError, InvalidInput, translated
-from manager.transport.endpoint import Endpoint
+from copyhold.manager.kube.config import load
+from copyhold.manager.kube.official import from_official
+from copyhold.manager.library.errors import ConfigError, InvalidInput, translated
+from copyhold.manager.transport.endpoint import Endpoint
 
 
 class Configuration(Protocol):

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from apis import problems
+from copyhold.apis import problems
 
 
 class Error(Exception):

@@ -4,21 +4,21 @@ from collections.abc import Sequence
 from datetime import datetime
 from itertools import filterfalse
 
-from apis.intent import Group
-from apis.meta import Key
-from apis.reasons import Reason
-from manager.reconcile.applying.apply import ApplyHooks, apply_plan, unsaved
-from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
-from manager.reconcile.planning.planner import propose_nothing
-from manager.reconcile.pruning.evidence import gather, pass_gates
-from manager.reconcile.state import ParentState
-from policy.kube.contents import has_data
-from policy.plan.decision import Decision, Verb
-from policy.plan.order import Plan
-from policy.record_index import RecordIndex
-from policy.removal.evidence import NO_APPLIES, InventoryView
-from policy.removal.expiry import has_ended, with_ends
+from copyhold.apis.intent import Group
+from copyhold.apis.meta import Key
+from copyhold.apis.reasons import Reason
+from copyhold.manager.reconcile.applying.apply import ApplyHooks, apply_plan, unsaved
+from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.planning.plan_context import PlanContext, PlanRequest
+from copyhold.manager.reconcile.planning.planner import propose_nothing
+from copyhold.manager.reconcile.pruning.evidence import gather, pass_gates
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.policy.kube.contents import has_data
+from copyhold.policy.plan.decision import Decision, Verb
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.removal.evidence import NO_APPLIES, InventoryView
+from copyhold.policy.removal.expiry import has_ended, with_ends
 
 
 async def note_ends(plan_ctx: PlanContext, state: ParentState, groups: Sequence[Group], now: datetime) -> Plan:

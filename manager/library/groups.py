@@ -6,12 +6,12 @@ from dataclasses import dataclass, field, fields, replace
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Literal
 
-from apis import intent
-from apis.copyhold.policy import ResourcePolicy
-from manager.library.arguments import check_policy, end_of
-from manager.library.errors import InvalidInput
-from manager.library.iterators import listed
-from manager.library.objects import KubernetesObject, is_object, manifest_of
+from copyhold.apis import intent
+from copyhold.apis.copyhold.policy import ResourcePolicy
+from copyhold.manager.library.arguments import check_policy, end_of
+from copyhold.manager.library.errors import InvalidInput
+from copyhold.manager.library.iterators import listed
+from copyhold.manager.library.objects import KubernetesObject, is_object, manifest_of
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator
 from inspect import GEN_CREATED, getgeneratorstate, isgenerator
 from typing import Any
 
-from manager.library.errors import InvalidInput
+from copyhold.manager.library.errors import InvalidInput
 
 _OF_SEQUENCES: tuple[type, ...] = (type(iter([])), type(iter(())))
 

@@ -5,30 +5,30 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from datetime import UTC, datetime
 
-from apis.intent import Group
-from apis.kind import Parent
-from apis.meta import GROUP, Key, Manifest
-from apis.problems import Forbidden, Invalid, Problem
-from apis.record import Record
-from manager.kube.interfaces import Cluster
-from manager.kube.resources import NAMESPACES
-from manager.library.cluster import OwnerCluster
-from manager.library.scheduler import ConditionsOnly
-from manager.reconcile.planning.index import TargetIndex
-from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
-from manager.reconcile.planning.planner import propose
-from manager.reconcile.state import ParentState
-from manager.reconcile.storage.inventory import Inventory
-from manager.reconcile.storage.recover import recover
-from manager.render.coercion import Schemas
-from policy.account import Accounts
-from policy.inventory.layout import INLINE, fits_inline
-from policy.owner_status import ITEMS
-from policy.plan.records import first_record
-from policy.record_index import RecordIndex
-from policy.removal.expiry import stated_keys
-from policy.settings import ControllerSettings
-from policy.tenancy import Tenancy
+from copyhold.apis.intent import Group
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import GROUP, Key, Manifest
+from copyhold.apis.problems import Forbidden, Invalid, Problem
+from copyhold.apis.record import Record
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.kube.resources import NAMESPACES
+from copyhold.manager.library.cluster import OwnerCluster
+from copyhold.manager.library.scheduler import ConditionsOnly
+from copyhold.manager.reconcile.planning.index import TargetIndex
+from copyhold.manager.reconcile.planning.plan_context import PlanContext, PlanRequest
+from copyhold.manager.reconcile.planning.planner import propose
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.manager.reconcile.storage.recover import recover
+from copyhold.manager.render.coercion import Schemas
+from copyhold.policy.account import Accounts
+from copyhold.policy.inventory.layout import INLINE, fits_inline
+from copyhold.policy.owner_status import ITEMS
+from copyhold.policy.plan.records import first_record
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.removal.expiry import stated_keys
+from copyhold.policy.settings import ControllerSettings
+from copyhold.policy.tenancy import Tenancy
 
 LARGE = f"nothing is applied, because an inventory of more than {INLINE} targets needs TargetRecords"
 NOT_INSTALLED = f"{LARGE}: install Copyhold's CRDs, or divide the targets between several owners"

@@ -8,8 +8,8 @@ from typing import Any
 
 from pydantic import BaseModel, Secret, SecretBytes, SecretStr
 
-from apis.invalid import path
-from manager.library.errors import InvalidInput
+from copyhold.apis.invalid import path
+from copyhold.manager.library.errors import InvalidInput
 
 Place = tuple[int | str, ...]
 

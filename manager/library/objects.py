@@ -8,14 +8,14 @@ from typing import Any, Protocol
 
 from pydantic import BaseModel
 
-from apis.invalid import path
-from apis.kind import find
-from apis.meta import GROUP, Manifest, Ref
-from apis.values import value_class
-from manager.library.errors import InvalidInput, InvalidOwner
-from manager.library.models import Place, converted, is_model, with_kind
-from policy.plan.deletion import ORPHANING
-from policy.ssa.payload import is_mark
+from copyhold.apis.invalid import path
+from copyhold.apis.kind import find
+from copyhold.apis.meta import GROUP, Manifest, Ref
+from copyhold.apis.values import value_class
+from copyhold.manager.library.errors import InvalidInput, InvalidOwner
+from copyhold.manager.library.models import Place, converted, is_model, with_kind
+from copyhold.policy.plan.deletion import ORPHANING
+from copyhold.policy.ssa.payload import is_mark
 
 
 class _Convertible(Protocol):

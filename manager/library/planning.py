@@ -3,26 +3,26 @@
 from collections.abc import Sequence
 from datetime import datetime
 
-from apis.intent import Group
-from apis.kind import Parent
-from apis.meta import Ref
-from apis.problems import Blocked, Forbidden, Invalid, Problem
-from apis.reasons import Reason
-from manager.client.inspect.plan_report import PlannedTarget
-from manager.client.inspect.prediction import Prediction
-from manager.dryrun.preview import Preview, preview_of
-from manager.library import cascade
-from manager.library.cluster import DATA_KEPT, OwnerCluster
-from manager.library.expiry import note_ends, without_kept_data
-from manager.library.loading import NOT_INSTALLED, is_large, load
-from manager.library.protection import is_installed
-from manager.reconcile.applying.ssa import actor_for, resource_for
-from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
-from manager.reconcile.planning.planner import check_templates, propose, propose_nothing
-from manager.reconcile.state import ParentState
-from manager.render.coercion import Schemas
-from policy.plan.decide import Decision, Owner, Verb
-from policy.removal.expiry import never_orphaned, stated_keys
+from copyhold.apis.intent import Group
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Ref
+from copyhold.apis.problems import Blocked, Forbidden, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.inspect.plan_report import PlannedTarget
+from copyhold.manager.client.inspect.prediction import Prediction
+from copyhold.manager.dryrun.preview import Preview, preview_of
+from copyhold.manager.library import cascade
+from copyhold.manager.library.cluster import DATA_KEPT, OwnerCluster
+from copyhold.manager.library.expiry import note_ends, without_kept_data
+from copyhold.manager.library.loading import NOT_INSTALLED, is_large, load
+from copyhold.manager.library.protection import is_installed
+from copyhold.manager.reconcile.applying.ssa import actor_for, resource_for
+from copyhold.manager.reconcile.planning.plan_context import PlanContext, PlanRequest
+from copyhold.manager.reconcile.planning.planner import check_templates, propose, propose_nothing
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.render.coercion import Schemas
+from copyhold.policy.plan.decide import Decision, Owner, Verb
+from copyhold.policy.removal.expiry import never_orphaned, stated_keys
 
 
 async def plan_owner(

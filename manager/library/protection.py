@@ -2,16 +2,16 @@
 
 from contextlib import suppress
 
-from apis.intent import CALLER, Identity
-from apis.meta import PARENT_EXTRA
-from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem
-from apis.values import value_class
-from manager.admission.policies import API_VERSION, BINDING, POLICY
-from manager.admission.protection import NAME
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Actor
-from manager.reconcile.storage import inventory
-from manager.transport.endpoint import As
+from copyhold.apis.intent import CALLER, Identity
+from copyhold.apis.meta import PARENT_EXTRA
+from copyhold.apis.problems import Blocked, Forbidden, Gone, Invalid, Problem
+from copyhold.apis.values import value_class
+from copyhold.manager.admission.policies import API_VERSION, BINDING, POLICY
+from copyhold.manager.admission.protection import NAME
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Actor
+from copyhold.manager.reconcile.storage import inventory
+from copyhold.manager.transport.endpoint import As
 
 _IGNORED = "policy.protect has no effect, because {}, or set protect=False"
 NOT_INSTALLED = _IGNORED.format(f"the cluster has no admission policy {NAME}: install Copyhold")

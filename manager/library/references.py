@@ -2,13 +2,13 @@
 
 from dataclasses import replace
 
-from apis.intent import Group
-from apis.meta import Manifest
-from apis.problems import Blocked, Invalid
-from manager.kube.interfaces import Cluster
-from policy.plan.messages.failures import some
-from policy.plan.placement import check_document
-from policy.ssa.references import refers_to, without_reference
+from copyhold.apis.intent import Group
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.plan.placement import check_document
+from copyhold.policy.ssa.references import refers_to, without_reference
 
 LEFT_OUT = (
     "the reference to the owner is left out of {}, because Kubernetes allows it only in the owner's namespace: "

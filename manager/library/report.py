@@ -4,16 +4,16 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from datetime import datetime
 
-from apis.kind import Parent
-from apis.meta import Key, Manifest, Ref
-from apis.problems import Blocked, Invalid
-from apis.reasons import AUTHOR, Reason
-from apis.record import Record
-from manager.reconcile.context import Result
-from manager.reconcile.reporting.status import StatusInput, conditions, listing
-from policy.kube.timestamps import parse_time
-from policy.owner_status import ready_in
-from policy.plan.writing.backoff import backoff
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.apis.reasons import AUTHOR, Reason
+from copyhold.apis.record import Record
+from copyhold.manager.reconcile.context import Result
+from copyhold.manager.reconcile.reporting.status import StatusInput, conditions, listing
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.owner_status import ready_in
+from copyhold.policy.plan.writing.backoff import backoff
 
 NAMESPACE_DELETED = "its namespace is being deleted: create the namespace again afterwards, or remove the target"
 

@@ -4,13 +4,13 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Literal, cast
 
-from apis.meta import Ref
-from apis.problems import Problem
-from apis.record import Record
-from manager.client.inspect.plan_report import PlannedTarget
-from manager.library.call import Report
-from manager.reconcile.actions.outcome import Outcome
-from policy.plan.decide import Verb
+from copyhold.apis.meta import Ref
+from copyhold.apis.problems import Problem
+from copyhold.apis.record import Record
+from copyhold.manager.client.inspect.plan_report import PlannedTarget
+from copyhold.manager.library.call import Report
+from copyhold.manager.reconcile.actions.outcome import Outcome
+from copyhold.policy.plan.decide import Verb
 
 Action = Literal["Create", "Adopt", "Apply", "Remove", "Release", "Orphan", "Conflict", "Fail"]
 

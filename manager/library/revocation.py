@@ -9,25 +9,25 @@ from dataclasses import field
 from datetime import datetime
 from functools import partial
 
-from apis.intent import Group
-from apis.kind import Parent
-from apis.meta import Key, Ref
-from apis.problems import Problem, Stale
-from apis.reasons import Reason
-from apis.record import Record
-from apis.values import value_class
-from manager.common.pacing import gathered
-from manager.kube.interfaces import Actor, Cluster
-from manager.kube.retries import retry_on
-from manager.permits.controller.revoke import empty
-from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
-from manager.reconcile.applying.apply import MAX_ATTEMPTS
-from manager.reconcile.applying.executor import execute_one
-from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
-from manager.reconcile.planning.planner import propose_nothing
-from policy.kube.contents import grants_access
-from policy.removal.expiry import has_ended, stated_keys
-from policy.ssa.ownership import observe
+from copyhold.apis.intent import Group
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Ref
+from copyhold.apis.problems import Problem, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.kube.interfaces import Actor, Cluster
+from copyhold.manager.kube.retries import retry_on
+from copyhold.manager.permits.controller.revoke import empty
+from copyhold.manager.reconcile.actions.outcome import ExecuteOptions, Outcome
+from copyhold.manager.reconcile.applying.apply import MAX_ATTEMPTS
+from copyhold.manager.reconcile.applying.executor import execute_one
+from copyhold.manager.reconcile.planning.plan_context import PlanContext, PlanRequest
+from copyhold.manager.reconcile.planning.planner import propose_nothing
+from copyhold.policy.kube.contents import grants_access
+from copyhold.policy.removal.expiry import has_ended, stated_keys
+from copyhold.policy.ssa.ownership import observe
 
 
 @value_class

@@ -3,18 +3,18 @@
 from collections.abc import Callable, Iterable, Sequence
 from datetime import datetime
 
-from apis.intent import Group
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.problems import Invalid, Problem
-from apis.values import value_class
-from manager.reconcile.actions.outcome import Outcome
-from manager.reconcile.planning.plan_context import Dependencies, PlanContext
-from manager.reconcile.planning.planner import Proposal
-from manager.reconcile.rendering.sources import Source
-from manager.reconcile.state import ParentState
-from manager.render.pool import Renderer
-from policy.plan.writing import apply_condition
+from copyhold.apis.intent import Group
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.apis.values import value_class
+from copyhold.manager.reconcile.actions.outcome import Outcome
+from copyhold.manager.reconcile.planning.plan_context import Dependencies, PlanContext
+from copyhold.manager.reconcile.planning.planner import Proposal
+from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.render.pool import Renderer
+from copyhold.policy.plan.writing import apply_condition
 
 
 class ConditionsOnly(Renderer):

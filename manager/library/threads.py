@@ -7,7 +7,7 @@ from concurrent.futures import Future
 from contextlib import asynccontextmanager
 from typing import Any
 
-from manager.library.errors import InvalidInput
+from copyhold.manager.library.errors import InvalidInput
 
 CLOSED = "the connection is closed: use the manager inside the block of `copyhold.connect()`, and in the same process"
 

@@ -1,6 +1,6 @@
 """Builds the export of a permit: a `List` of the permit and the ConfigMap with the public keys, which kubectl and jq can read."""
 
-from apis.meta import Manifest
+from copyhold.apis.meta import Manifest
 
 
 def bundle(permit: Manifest, config_map: Manifest) -> Manifest:

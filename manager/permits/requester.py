@@ -5,14 +5,14 @@ Everything is read live, with the controller's permissions. Each function raises
 
 import asyncio
 
-from apis.copyhold import globaltenantresource
-from apis.copyhold.resourcepermit import KIND
-from apis.meta import OFFER, Manifest, text_at
-from manager.kube.interfaces import Cluster
-from manager.kube.permissions import review_status
-from manager.kube.resources import RBAC_RESOURCES
-from policy.permits.approval.requester import REQUEST, Permission, Standing, binders_of, bindings_of, refusal
-from policy.permits.permissions.roles import Binding
+from copyhold.apis.copyhold import globaltenantresource
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.meta import OFFER, Manifest, text_at
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.kube.permissions import review_status
+from copyhold.manager.kube.resources import RBAC_RESOURCES
+from copyhold.policy.permits.approval.requester import REQUEST, Permission, Standing, binders_of, bindings_of, refusal
+from copyhold.policy.permits.permissions.roles import Binding
 
 
 async def request_refusal(cluster: Cluster, permit: Manifest) -> str:

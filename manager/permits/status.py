@@ -4,16 +4,16 @@ from collections.abc import Mapping
 from datetime import datetime, timedelta
 from typing import Any, NamedTuple
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from apis.reasons import Reason
-from policy.kube.conditions import ready_of
-from policy.kube.timestamps import parse_time
-from policy.permits.approval.actors import same
-from policy.permits.approval.approvals import required_approvals
-from policy.permits.phases.schedule import UNDECIDED, deadline, holds, rules_of
-from policy.permits.phases.snapshot import Snapshot
-from policy.permits.reasons import NOT_APPROVABLE
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.permits.approval.actors import same
+from copyhold.policy.permits.approval.approvals import required_approvals
+from copyhold.policy.permits.phases.schedule import UNDECIDED, deadline, holds, rules_of
+from copyhold.policy.permits.phases.snapshot import Snapshot
+from copyhold.policy.permits.reasons import NOT_APPROVABLE
 
 
 def status_of(permit: Manifest) -> Manifest:

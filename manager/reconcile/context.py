@@ -6,19 +6,19 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import Protocol
 
-from apis.kind import Parent
-from apis.meta import Key, Manifest
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.common.turns import Usage
-from manager.kube.interfaces import Cluster, Resource
-from manager.reconcile.actions.outcome import Outcome
-from manager.reconcile.impersonation import Impersonation
-from manager.reconcile.planning.plan_context import Dependencies, PlanContext
-from manager.reconcile.planning.planner import Proposal
-from manager.reconcile.rendering.sources import Source
-from manager.reconcile.state import WHOLE, ParentState
-from policy.settings import ControllerSettings
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.common.turns import Usage
+from copyhold.manager.kube.interfaces import Cluster, Resource
+from copyhold.manager.reconcile.actions.outcome import Outcome
+from copyhold.manager.reconcile.impersonation import Impersonation
+from copyhold.manager.reconcile.planning.plan_context import Dependencies, PlanContext
+from copyhold.manager.reconcile.planning.planner import Proposal
+from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.manager.reconcile.state import WHOLE, ParentState
+from copyhold.policy.settings import ControllerSettings
 
 
 @value_class

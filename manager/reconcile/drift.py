@@ -2,17 +2,17 @@
 
 from dataclasses import replace
 
-from apis.meta import Key
-from apis.problems import Invalid, Problem
-from apis.record import SHARED
-from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.planning.plan_context import PlanRequest
-from manager.reconcile.planning.planner import plan_units
-from manager.reconcile.rendering.sources import Reads
-from manager.reconcile.selection import all_units
-from manager.reconcile.state import WHOLE, ParentState
-from policy.agenda.batching import forecast_size
-from policy.plan.drift import Difference, Drift, difference_of
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.apis.record import SHARED
+from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.planning.plan_context import PlanRequest
+from copyhold.manager.reconcile.planning.planner import plan_units
+from copyhold.manager.reconcile.rendering.sources import Reads
+from copyhold.manager.reconcile.selection import all_units
+from copyhold.manager.reconcile.state import WHOLE, ParentState
+from copyhold.policy.agenda.batching import forecast_size
+from copyhold.policy.plan.drift import Difference, Drift, difference_of
 
 
 async def compare_if_due(ctx: ReconcileContext, state: ParentState) -> Result:

@@ -2,13 +2,13 @@
 
 from collections.abc import Awaitable, Callable
 
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.reconcile.applying.apply import Save
-from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.pruning.prune import prune_all
-from manager.reconcile.reporting.status import StatusInput, report
-from manager.reconcile.state import ParentState
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.reconcile.applying.apply import Save
+from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.pruning.prune import prune_all
+from copyhold.manager.reconcile.reporting.status import StatusInput, report
+from copyhold.manager.reconcile.state import ParentState
 
 Prune = Callable[[ReconcileContext, ParentState, Save], Awaitable[Result]]
 """Prunes the targets of a deleted parent. The records that remain are retried."""

@@ -3,9 +3,9 @@
 from collections import Counter
 from math import inf
 
-from apis.intent import Identity
-from manager.kube.interfaces import Cluster
-from manager.kube.permissions import may_impersonate
+from copyhold.apis.intent import Identity
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.kube.permissions import may_impersonate
 
 VALIDITY = 60.0
 """Seconds for which the parents of one ServiceAccount share a positive answer."""

@@ -1,9 +1,9 @@
 """Notices that a user has cordoned, deleted or edited a parent during its reconcile."""
 
-from apis.kind import Parent
-from manager.reconcile.context import Scheduler
-from manager.reconcile.state import ParentState
-from policy.agenda.interruption import interrupts
+from copyhold.apis.kind import Parent
+from copyhold.manager.reconcile.context import Scheduler
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.policy.agenda.interruption import interrupts
 
 
 class Interruption:

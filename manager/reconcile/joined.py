@@ -1,18 +1,18 @@
 """Applies the targets of new namespaces before the first reconcile of a large parent, which has to check all the others."""
 
-from apis.problems import Problem
-from manager.reconcile.context import ReconcileContext
-from manager.reconcile.interruption import Interruption
-from manager.reconcile.planning.planner import check_parent
-from manager.reconcile.pruning.early_revocation import revoking_if_slow
-from manager.reconcile.rollouts.waves import Waves
-from manager.reconcile.state import ParentState
-from manager.reconcile.steps import Steps
-from manager.reconcile.storage.inventory import without_inventory
-from policy.agenda.batching import batch_size
-from policy.agenda.joined import joined_units
-from policy.agenda.results import Batch, Planned
-from policy.agenda.steps import PlanBatch, Write
+from copyhold.apis.problems import Problem
+from copyhold.manager.reconcile.context import ReconcileContext
+from copyhold.manager.reconcile.interruption import Interruption
+from copyhold.manager.reconcile.planning.planner import check_parent
+from copyhold.manager.reconcile.pruning.early_revocation import revoking_if_slow
+from copyhold.manager.reconcile.rollouts.waves import Waves
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.steps import Steps
+from copyhold.manager.reconcile.storage.inventory import without_inventory
+from copyhold.policy.agenda.batching import batch_size
+from copyhold.policy.agenda.joined import joined_units
+from copyhold.policy.agenda.results import Batch, Planned
+from copyhold.policy.agenda.steps import PlanBatch, Write
 
 
 def find_joined(ctx: ReconcileContext, state: ParentState) -> frozenset[str]:

@@ -5,16 +5,16 @@ from dataclasses import dataclass, field, replace
 from itertools import chain
 from typing import Any, Protocol
 
-from apis.intent import Identity
-from apis.meta import Key
-from apis.parts import is_part, split_part
-from apis.record import Record
-from apis.values import value_class
-from manager.reconcile.planning.plan_context import UnitProblem
-from manager.reconcile.planning.planner import Proposal
-from manager.reconcile.rendering.rendered import RenderedInstance
-from manager.reconcile.rendering.sources import Source
-from policy.plan.messages.hints import Finding, ScopeHints
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import Key
+from copyhold.apis.parts import is_part, split_part
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.manager.reconcile.planning.plan_context import UnitProblem
+from copyhold.manager.reconcile.planning.planner import Proposal
+from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
+from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.policy.plan.messages.hints import Finding, ScopeHints
 
 EVERY_UNIT = ""
 """Among the units that read a source, in `LastPlan.sources`: a change of the source concerns all units of the parent."""

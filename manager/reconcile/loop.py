@@ -3,13 +3,13 @@
 import asyncio
 from collections.abc import Awaitable, Callable
 
-from apis.record import SHARED
-from manager.reconcile.actions.outcome import Stopped
-from manager.reconcile.context import Scheduler
-from manager.reconcile.state import ParentState
-from policy.agenda.results import Failed, Interrupted, StepResult, Triggered
-from policy.agenda.state import Agenda, Extent, after
-from policy.agenda.steps import CheckBudget, PlanBatch, Report, Wait, Widen, Work, Write, next_step
+from copyhold.apis.record import SHARED
+from copyhold.manager.reconcile.actions.outcome import Stopped
+from copyhold.manager.reconcile.context import Scheduler
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.policy.agenda.results import Failed, Interrupted, StepResult, Triggered
+from copyhold.policy.agenda.state import Agenda, Extent, after
+from copyhold.policy.agenda.steps import CheckBudget, PlanBatch, Report, Wait, Widen, Work, Write, next_step
 
 Perform = Callable[[Work, Stopped], Awaitable[StepResult]]
 """Performs one step."""

@@ -2,44 +2,44 @@
 
 from functools import partial
 
-from apis.intent import Family, Intent
-from apis.kind import Parent
-from apis.problems import Blocked, Problem, Stale
-from apis.reasons import Reason
-from manager.reconcile.applying.apply import retry
-from manager.reconcile.applying.health import poll_delay
-from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.drift import compare_if_due
-from manager.reconcile.hooks import NATIVE, Hooks
-from manager.reconcile.interruption import Interruption
-from manager.reconcile.loop import Loop
-from manager.reconcile.planning.plan_context import NO_UNIT, PlanRequest
-from manager.reconcile.planning.planner import check_parent, check_templates, propose_outside
-from manager.reconcile.pruning.early_revocation import (
+from copyhold.apis.intent import Family, Intent
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Blocked, Problem, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.manager.reconcile.applying.apply import retry
+from copyhold.manager.reconcile.applying.health import poll_delay
+from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.drift import compare_if_due
+from copyhold.manager.reconcile.hooks import NATIVE, Hooks
+from copyhold.manager.reconcile.interruption import Interruption
+from copyhold.manager.reconcile.loop import Loop
+from copyhold.manager.reconcile.planning.plan_context import NO_UNIT, PlanRequest
+from copyhold.manager.reconcile.planning.planner import check_parent, check_templates, propose_outside
+from copyhold.manager.reconcile.pruning.early_revocation import (
     forecast_bindings,
     prune_bindings_of_people,
     report_cordoned_access,
     revoke_early,
     revoking_if_slow,
 )
-from manager.reconcile.pruning.finalize import finalize
-from manager.reconcile.pruning.prune import poll_removals, prune, record_choices, remaining_bindings
-from manager.reconcile.pruning.revocation import revoke
-from manager.reconcile.reporting.report import save_status
-from manager.reconcile.requests import accept_request
-from manager.reconcile.rollouts.waves import Waves
-from manager.reconcile.selection import requested_units
-from manager.reconcile.state import WHOLE, ParentState
-from manager.reconcile.steps import Steps
-from policy.account import Accounts, account, impersonation_denial
-from policy.agenda.interruption import is_deleted
-from policy.agenda.results import Failed, ParentBlocked, Units
-from policy.agenda.state import Extent
-from policy.agenda.steps import Report
-from policy.kube.contents import is_binding
-from policy.removal.budget import Pruned, interrupted_removals
-from policy.removal.confirmations import confirmed_records
-from policy.removal.evidence import NO_APPLIES
+from copyhold.manager.reconcile.pruning.finalize import finalize
+from copyhold.manager.reconcile.pruning.prune import poll_removals, prune, record_choices, remaining_bindings
+from copyhold.manager.reconcile.pruning.revocation import revoke
+from copyhold.manager.reconcile.reporting.report import save_status
+from copyhold.manager.reconcile.requests import accept_request
+from copyhold.manager.reconcile.rollouts.waves import Waves
+from copyhold.manager.reconcile.selection import requested_units
+from copyhold.manager.reconcile.state import WHOLE, ParentState
+from copyhold.manager.reconcile.steps import Steps
+from copyhold.policy.account import Accounts, account, impersonation_denial
+from copyhold.policy.agenda.interruption import is_deleted
+from copyhold.policy.agenda.results import Failed, ParentBlocked, Units
+from copyhold.policy.agenda.state import Extent
+from copyhold.policy.agenda.steps import Report
+from copyhold.policy.kube.contents import is_binding
+from copyhold.policy.removal.budget import Pruned, interrupted_removals
+from copyhold.policy.removal.confirmations import confirmed_records
+from copyhold.policy.removal.evidence import NO_APPLIES
 
 _CAN_STILL_RENDER = (Reason.DEPENDENCY_NOT_READY, Reason.DEPENDENCY_CYCLE, Reason.IMPERSONATION_FAILED)
 """A parent that is blocked for one of these reasons is still rendered, to find its withdrawn access."""

@@ -2,12 +2,12 @@
 
 import structlog
 
-from apis.problems import Problem
-from manager.reconcile.applying.apply import retry_delay
-from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.planning.plan_context import NO_UNIT
-from manager.reconcile.state import ParentState
-from policy.agenda.requests import handled_token, requested_token
+from copyhold.apis.problems import Problem
+from copyhold.manager.reconcile.applying.apply import retry_delay
+from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.planning.plan_context import NO_UNIT
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.policy.agenda.requests import handled_token, requested_token
 
 log = structlog.get_logger("copyhold")
 

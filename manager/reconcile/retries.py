@@ -4,11 +4,11 @@ from collections.abc import Iterable, Iterator, Mapping, Set
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 
-from apis.meta import Key
-from apis.reasons import Reason
-from policy.plan.decide import Decision, Verb
-from policy.plan.sources.settling import LONGEST_DELAY, SETTLED, Rewrites, is_rewrite
-from policy.plan.writing.backoff import FIGHT_CAP, FIGHT_WINDOW
+from copyhold.apis.meta import Key
+from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.plan.sources.settling import LONGEST_DELAY, SETTLED, Rewrites, is_rewrite
+from copyhold.policy.plan.writing.backoff import FIGHT_CAP, FIGHT_WINDOW
 
 TIMER_SLACK = 0.01
 """Seconds by which a timer may fire early."""

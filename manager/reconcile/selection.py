@@ -2,20 +2,20 @@
 
 from collections.abc import Callable
 
-from apis.intent import Intent, ScopeKind
-from apis.parts import is_part, split_part
-from apis.reasons import Reason
-from apis.record import SHARED
-from manager.common.pacing import paced
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.state import ParentState
-from policy.agenda.batching import LANES, batch_size
-from policy.agenda.results import Selected, Units
-from policy.agenda.work import Coupling, names_of, widen, work_of
-from policy.plan.changes import withdrawal
-from policy.plan.producers.doubt import has_one_unit, may_be_kept_elsewhere
-from policy.rollout.progress import Phase
-from policy.tenancy import Tenancy, select
+from copyhold.apis.intent import Intent, ScopeKind
+from copyhold.apis.parts import is_part, split_part
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED
+from copyhold.manager.common.pacing import paced
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.policy.agenda.batching import LANES, batch_size
+from copyhold.policy.agenda.results import Selected, Units
+from copyhold.policy.agenda.work import Coupling, names_of, widen, work_of
+from copyhold.policy.plan.changes import withdrawal
+from copyhold.policy.plan.producers.doubt import has_one_unit, may_be_kept_elsewhere
+from copyhold.policy.rollout.progress import Phase
+from copyhold.policy.tenancy import Tenancy, select
 
 
 def requested_units(state: ParentState, intent: Intent, world: Tenancy, triggered: Units) -> Units:

@@ -5,31 +5,31 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import Any
 
-from apis.intent import Identity
-from apis.kind import Parent
-from apis.meta import Key, Manifest
-from apis.reasons import Reason
-from apis.record import SHARED, Record
-from apis.values import value_class
-from manager.reconcile.last_plan import AllExcept, LastPlan, read_by_every_unit
-from manager.reconcile.planning.planner import Proposal
-from manager.reconcile.rendering.sources import Source
-from manager.reconcile.retries import Retries
-from manager.reconcile.rollouts.survey import Survey
-from manager.reconcile.storage.inventory import Inventory
-from manager.reconcile.storage.packed import packed
-from policy.health.rules import Health
-from policy.plan.dependencies import Tolerated, tolerated_failures
-from policy.plan.drift import Drift
-from policy.plan.messages.hints import ScopeHints
-from policy.plan.order import Plan
-from policy.plan.ownership.returning import MAX_ORPHANS
-from policy.record_index import RecordIndex, indexed
-from policy.removal.access import Revocation
-from policy.removal.budget import WINDOW, LimitedPlan, Pruned
-from policy.removal.evidence import InventoryView
-from policy.rollout.blocked import AccessWaves
-from policy.rollout.progress import Progress
+from copyhold.apis.intent import Identity
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED, Record
+from copyhold.apis.values import value_class
+from copyhold.manager.reconcile.last_plan import AllExcept, LastPlan, read_by_every_unit
+from copyhold.manager.reconcile.planning.planner import Proposal
+from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.manager.reconcile.retries import Retries
+from copyhold.manager.reconcile.rollouts.survey import Survey
+from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.manager.reconcile.storage.packed import packed
+from copyhold.policy.health.rules import Health
+from copyhold.policy.plan.dependencies import Tolerated, tolerated_failures
+from copyhold.policy.plan.drift import Drift
+from copyhold.policy.plan.messages.hints import ScopeHints
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.plan.ownership.returning import MAX_ORPHANS
+from copyhold.policy.record_index import RecordIndex, indexed
+from copyhold.policy.removal.access import Revocation
+from copyhold.policy.removal.budget import WINDOW, LimitedPlan, Pruned
+from copyhold.policy.removal.evidence import InventoryView
+from copyhold.policy.rollout.blocked import AccessWaves
+from copyhold.policy.rollout.progress import Progress
 
 WHOLE = "*"
 """The unit name that means all units of a parent."""

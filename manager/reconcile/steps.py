@@ -5,24 +5,24 @@ from collections.abc import Collection
 from dataclasses import dataclass, field
 from functools import partial
 
-from apis.intent import Intent
-from apis.meta import Key
-from apis.problems import Invalid, Problem
-from apis.reasons import Reason
-from manager.reconcile.actions.outcome import Stopped
-from manager.reconcile.applying.apply import ApplyHooks, Save, Turns, apply_plan, retry, throttle_repairs, unit_of
-from manager.reconcile.applying.refusals import skip_refused
-from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.planning.plan_context import NO_UNIT, PlanContext, PlanRequest
-from manager.reconcile.planning.planner import Proposal, owner_of, plan_units
-from manager.reconcile.pruning.early_revocation import has_bindings
-from manager.reconcile.pruning.prune import prune, remaining_bindings
-from manager.reconcile.pruning.revocation import replacements_in, revoke, unfinished_bindings
-from manager.reconcile.rollouts.waves import Waves
-from manager.reconcile.selection import divide
-from manager.reconcile.state import WHOLE, ParentState
-from policy.agenda.batching import batch_size, concerns_budget, is_independent
-from policy.agenda.results import (
+from copyhold.apis.intent import Intent
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.reconcile.actions.outcome import Stopped
+from copyhold.manager.reconcile.applying.apply import ApplyHooks, Save, Turns, apply_plan, retry, throttle_repairs, unit_of
+from copyhold.manager.reconcile.applying.refusals import skip_refused
+from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.planning.plan_context import NO_UNIT, PlanContext, PlanRequest
+from copyhold.manager.reconcile.planning.planner import Proposal, owner_of, plan_units
+from copyhold.manager.reconcile.pruning.early_revocation import has_bindings
+from copyhold.manager.reconcile.pruning.prune import prune, remaining_bindings
+from copyhold.manager.reconcile.pruning.revocation import replacements_in, revoke, unfinished_bindings
+from copyhold.manager.reconcile.rollouts.waves import Waves
+from copyhold.manager.reconcile.selection import divide
+from copyhold.manager.reconcile.state import WHOLE, ParentState
+from copyhold.policy.agenda.batching import batch_size, concerns_budget, is_independent
+from copyhold.policy.agenda.results import (
     Batch,
     BudgetChecked,
     Entangled,
@@ -34,17 +34,17 @@ from policy.agenda.results import (
     Units,
     Written,
 )
-from policy.agenda.state import Extent
-from policy.agenda.steps import CheckBudget, CompleteRendering, PlanBatch, Prune, Widen, Work, Write
-from policy.kube.contents import is_binding
-from policy.plan.decide import PRUNES, Decision
-from policy.plan.order import Plan, in_apply_order
-from policy.plan.producers.departure import departures
-from policy.plan.writing.target_limit import limit_problems
-from policy.removal.access import Unfinished, is_unapplied
-from policy.removal.budget import within_budget
-from policy.removal.evidence import Applies
-from policy.tenancy import Tenancy
+from copyhold.policy.agenda.state import Extent
+from copyhold.policy.agenda.steps import CheckBudget, CompleteRendering, PlanBatch, Prune, Widen, Work, Write
+from copyhold.policy.kube.contents import is_binding
+from copyhold.policy.plan.decide import PRUNES, Decision
+from copyhold.policy.plan.order import Plan, in_apply_order
+from copyhold.policy.plan.producers.departure import departures
+from copyhold.policy.plan.writing.target_limit import limit_problems
+from copyhold.policy.removal.access import Unfinished, is_unapplied
+from copyhold.policy.removal.budget import within_budget
+from copyhold.policy.removal.evidence import Applies
+from copyhold.policy.tenancy import Tenancy
 
 
 @dataclass(slots=True)

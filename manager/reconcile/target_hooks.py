@@ -4,19 +4,19 @@ from datetime import datetime
 from functools import cache
 from pkgutil import resolve_name
 
-from apis.copyhold.common import SHARING_GROUP
-from apis.kind import Parent
-from apis.meta import SUCCEEDS
-from manager.kube.interfaces import ClusterReader
-from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
-from manager.reconcile.actions.removing import release
-from manager.reconcile.planning.live import LiveReader
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.planning.succession import with_transfer
-from policy.plan.decision import Decision, Item, Owner
-from policy.ssa.predecessor import Predecessor
+from copyhold.apis.copyhold.common import SHARING_GROUP
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import SUCCEEDS
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.reconcile.actions.outcome import ExecuteOptions, Outcome
+from copyhold.manager.reconcile.actions.removing import release
+from copyhold.manager.reconcile.planning.live import LiveReader
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.planning.succession import with_transfer
+from copyhold.policy.plan.decision import Decision, Item, Owner
+from copyhold.policy.ssa.predecessor import Predecessor
 
-_HAND_OVER = "manager.hand_over:HandOverTargets"
+_HAND_OVER = "copyhold.manager.hand_over:HandOverTargets"
 
 
 class TargetHooks:

@@ -13,19 +13,19 @@ from weakref import WeakValueDictionary
 
 import orjson
 
-from apis.advice import with_remedy
-from apis.meta import Manifest, text_at
-from apis.problems import Blocked, Invalid, Problem
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.common.plan_memory import check_kept
-from manager.common.progress import rendering
-from manager.common.turns import TURN, Turn
-from manager.render import wire
-from manager.render.dispatch import Dispatcher
-from manager.render.documents import Job
-from manager.render.process import Ended, Overran
-from policy.kube.deep_json import is_depth_error
+from copyhold.apis.advice import with_remedy
+from copyhold.apis.meta import Manifest, text_at
+from copyhold.apis.problems import Blocked, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.common.plan_memory import check_kept
+from copyhold.manager.common.progress import rendering
+from copyhold.manager.common.turns import TURN, Turn
+from copyhold.manager.render import wire
+from copyhold.manager.render.dispatch import Dispatcher
+from copyhold.manager.render.documents import Job
+from copyhold.manager.render.process import Ended, Overran
+from copyhold.policy.kube.deep_json import is_depth_error
 
 PROBLEMS: Mapping[str, type[Problem]] = {"Invalid": Invalid, "Blocked": Blocked}
 

@@ -19,16 +19,16 @@ from typing import TYPE_CHECKING, Any
 
 import orjson
 
-from apis.problems import Gone, Invalid, Problem, Unavailable
-from apis.reasons import Reason
-from manager.common import processes
-from manager.render import wire
-from manager.render.gosyntax import CONVERTER
-from manager.render.nullable import is_nullable, null_paths, nullable_tree
+from copyhold.apis.problems import Gone, Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.common import processes
+from copyhold.manager.render import wire
+from copyhold.manager.render.gosyntax import CONVERTER
+from copyhold.manager.render.nullable import is_nullable, null_paths, nullable_tree
 
 if TYPE_CHECKING:  # the child process does not need these models
-    from apis.meta import Manifest, Ref
-    from manager.render.documents import Path
+    from copyhold.apis.meta import Manifest, Ref
+    from copyhold.manager.render.documents import Path
 
 INDEX_AGE = 60.0  # seconds after which the next use reads the index again
 RECHECK = 1.0  # seconds after which the index is read again for a kind that it lacks
@@ -144,7 +144,7 @@ _NOTHING: Tree = {"kinds": {}, "definitions": {}}
 async def reduce_in_child(document: bytes, place: str) -> Tree:
     """Run `reduce_schemas` on the document in a child process. Raises Unavailable if that fails."""
     process = await processes.start(
-        *(sys.executable, "-s", "-P", "-m", "manager.render.coercion", place),
+        *(sys.executable, "-s", "-P", "-m", "copyhold.manager.render.coercion", place),
         environment=wire.environment(("orjson",)),
         stdin=asyncio.subprocess.PIPE,
         stdout=asyncio.subprocess.PIPE,

@@ -9,8 +9,8 @@ from typing import Any
 
 from yaml.nodes import Node
 
-from manager.render.jinja import to_text
-from manager.render.tree import Path
+from copyhold.manager.render.jinja import to_text
+from copyhold.manager.render.tree import Path
 
 _VALUES: dict[str, tuple[type, ...]] = {"mapping": (dict,), "sequence": (list,), "scalar": (int, float)}
 

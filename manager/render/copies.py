@@ -8,12 +8,12 @@ from dataclasses import replace
 
 import orjson
 
-from apis.intent import Creation, Query, WriteOptions
-from apis.meta import Manifest
-from apis.problems import Invalid, Problem
-from apis.reasons import Reason
-from manager.render.documents import Copy, Document, Job
-from policy.copies import copy_of, in_every_namespace, sticky_fields, with_keys
+from copyhold.apis.intent import Creation, Query, WriteOptions
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.render.documents import Copy, Document, Job
+from copyhold.policy.copies import copy_of, in_every_namespace, sticky_fields, with_keys
 
 _BLANK: tuple[Manifest, str] = ({"apiVersion": "v1", "kind": "Copy", "metadata": {}}, "namespacedItems")
 

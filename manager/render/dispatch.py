@@ -9,11 +9,11 @@ from contextlib import suppress
 from time import monotonic
 from typing import Any
 
-from apis.meta import Manifest
-from apis.problems import Unavailable
-from manager.common.turns import TURN, FairSlots
-from manager.render import spare, wire
-from manager.render.process import Ended, Overran, Worker
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.common.turns import TURN, FairSlots
+from copyhold.manager.render import spare, wire
+from copyhold.manager.render.process import Ended, Overran, Worker
 
 
 class Dispatcher:

@@ -4,13 +4,13 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import field
 from typing import Any
 
-from apis.intent import Group, OnMissingKey, WriteOptions
-from apis.meta import REQUEST_RECONCILE, Manifest
-from apis.values import value_class
-from manager.render.output import RenderedText
-from policy.copies import copy_of as copy_of
-from policy.ssa.lineage import NO_LINEAGE, Lineage
-from policy.substitution import Values
+from copyhold.apis.intent import Group, OnMissingKey, WriteOptions
+from copyhold.apis.meta import REQUEST_RECONCILE, Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.render.output import RenderedText
+from copyhold.policy.copies import copy_of as copy_of
+from copyhold.policy.ssa.lineage import NO_LINEAGE, Lineage
+from copyhold.policy.substitution import Values
 
 Path = tuple[str | int, ...]
 

@@ -13,10 +13,10 @@ from typing import Any
 import orjson
 from jinja2 import Environment, Undefined, UndefinedError
 
-from manager.common.yaml_writer import template_yaml
-from manager.render import text
-from manager.render.age import age_key
-from manager.render.taint import CheckedText, Slot
+from copyhold.manager.common.yaml_writer import template_yaml
+from copyhold.manager.render import text
+from copyhold.manager.render.age import age_key
+from copyhold.manager.render.taint import CheckedText, Slot
 
 LONGEST = 4 << 20  # the maximum length of the result of an operator or function
 ITEMS = 10_000  # the maximum length of a range

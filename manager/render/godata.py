@@ -1,8 +1,8 @@
 """Builds the job for the Go template of a group. Its data has the names and fields that Capsule's generators use."""
 
-from apis.intent import Engine
-from apis.meta import Manifest
-from manager.render.documents import LAST_APPLIED, GoJob, GroupOptions, Job
+from copyhold.apis.intent import Engine
+from copyhold.apis.meta import Manifest
+from copyhold.manager.render.documents import LAST_APPLIED, GoJob, GroupOptions, Job
 
 _NO_TENANT: Manifest = {"metadata": {"name": "None"}, "spec": {}, "status": {}}
 _NOT_IN_CONTEXT = ("uid", "ownerReferences", "generation")

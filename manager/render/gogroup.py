@@ -5,17 +5,17 @@ import re
 from collections.abc import Iterable, Iterator
 from datetime import datetime
 
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.suggest import did_you_mean
-from manager.render import gotexts, wire
-from manager.render.gotemplate import capsule, nodes, sprig
-from manager.render.gotemplate.bounds import ExecutionBudget
-from manager.render.gotemplate.errors import NeedsClock, TemplateError
-from manager.render.gotemplate.function import Functions
-from manager.render.gotemplate.lexer import TokenKind, tokens
-from manager.render.group import NEEDS_CONDITION
-from manager.render.tree import Tree
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.suggest import did_you_mean
+from copyhold.manager.render import gotexts, wire
+from copyhold.manager.render.gotemplate import capsule, nodes, sprig
+from copyhold.manager.render.gotemplate.bounds import ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import NeedsClock, TemplateError
+from copyhold.manager.render.gotemplate.function import Functions
+from copyhold.manager.render.gotemplate.lexer import TokenKind, tokens
+from copyhold.manager.render.group import NEEDS_CONDITION
+from copyhold.manager.render.tree import Tree
 
 FUNCTIONS: Functions = {**gotexts.ALL, **capsule.FUNCTIONS}
 

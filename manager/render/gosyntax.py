@@ -3,7 +3,7 @@
 import re
 from collections import deque
 
-from manager.render.names import Names, field
+from copyhold.manager.render.names import Names, field
 
 _ACTION = re.compile(r"\{\{-?\s*((?:(?!\{\{).){1,300}?)\s*-?\}\}", re.DOTALL)
 _STRING = r'"(?:\\.|[^"\\])*"|`[^`]*`'

@@ -9,19 +9,19 @@ from typing import Any
 
 import orjson
 
-from apis.problems import Invalid
-from apis.reasons import Reason
-from manager.render import text, wire
-from manager.render.gotemplate import sprig
-from manager.render.gotemplate.bounds import ExecutionBudget
-from manager.render.gotemplate.errors import Exceeded, TemplateError
-from manager.render.gotemplate.function import Functions
-from manager.render.gotemplate.functions import FUNCTIONS
-from manager.render.gotemplate.template import GoTemplate, parse
-from manager.render.gotemplate.value import decoded
-from manager.render.group import expand
-from manager.render.supervisor import Supervisor
-from manager.render.tree import Tree
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.render import text, wire
+from copyhold.manager.render.gotemplate import sprig
+from copyhold.manager.render.gotemplate.bounds import ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import Exceeded, TemplateError
+from copyhold.manager.render.gotemplate.function import Functions
+from copyhold.manager.render.gotemplate.functions import FUNCTIONS
+from copyhold.manager.render.gotemplate.template import GoTemplate, parse
+from copyhold.manager.render.gotemplate.value import decoded
+from copyhold.manager.render.group import expand
+from copyhold.manager.render.supervisor import Supervisor
+from copyhold.manager.render.tree import Tree
 
 ALL: Functions = {**FUNCTIONS, **sprig.FUNCTIONS}
 """The functions of a template: Go's built-ins, and those of sprig that need no environment, network or files."""

@@ -7,18 +7,18 @@ from typing import Any
 
 import orjson
 
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.render import functions, jinja, template_warnings, text, unknown_names, wire
-from manager.render.computed import ComputedScalars
-from manager.render.insertion import Draft
-from manager.render.jinja import CompiledTemplate, Failed
-from manager.render.names import Names
-from manager.render.taint import TaintedList, taint
-from manager.render.template_warnings import Warnings
-from manager.render.tree import Fields, Node, Path, Run, Static, Tree, compile_tree, invalid, leaf_of, leaves
-from policy.kube.lists import is_list
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.render import functions, jinja, template_warnings, text, unknown_names, wire
+from copyhold.manager.render.computed import ComputedScalars
+from copyhold.manager.render.insertion import Draft
+from copyhold.manager.render.jinja import CompiledTemplate, Failed
+from copyhold.manager.render.names import Names
+from copyhold.manager.render.taint import TaintedList, taint
+from copyhold.manager.render.template_warnings import Warnings
+from copyhold.manager.render.tree import Fields, Node, Path, Run, Static, Tree, compile_tree, invalid, leaf_of, leaves
+from copyhold.policy.kube.lists import is_list
 
 FOREIGN = frozenset({"params", "request", "context", "namespace", "item"})
 KNOWN = unknown_names.VARIABLES
@@ -330,7 +330,7 @@ def check_group(group: Tree) -> list[Invalid]:
 
 
 def _where_problems(source: str, extra: list[str], place: str) -> list[Invalid]:
-    from policy.plan.sources import where
+    from copyhold.policy.plan.sources import where
 
     try:
         where.check(source, extra)
@@ -390,7 +390,7 @@ def _name_problems(used: Sequence[tuple[str, CompiledTemplate]], names: Names, *
 def _condition_problems(source: str | None, place: str) -> list[Invalid]:
     if source is None:
         return []
-    from policy.plan.writing.apply_condition import check as check_condition
+    from copyhold.policy.plan.writing.apply_condition import check as check_condition
 
     try:
         check_condition(source)

@@ -17,8 +17,8 @@ from typing import Any
 import orjson
 from yaml.events import MappingEndEvent, MappingStartEvent, ScalarEvent, SequenceEndEvent, SequenceStartEvent
 
-from manager.render import text
-from manager.render.taint import Part, Slot, parts_of
+from copyhold.manager.render import text
+from copyhold.manager.render.taint import Part, Slot, parts_of
 
 MARK = f"z{secrets.token_hex(6)}z"  # random, so that the author's own text does not contain it
 

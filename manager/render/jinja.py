@@ -20,13 +20,13 @@ from jinja2.sandbox import ImmutableSandboxedEnvironment
 from jinja2.utils import missing
 from jinja2.visitor import NodeTransformer
 
-from apis.values import value_class
-from manager.render import gosyntax, layout, template_warnings, unknown_names
-from manager.render.functions import CLOCKED, DECODERS, FILTERS, GLOBALS, LONGEST, BadArguments, tojson
-from manager.render.lexer import COMMENT, ScriptLexer
-from manager.render.names import NO_NAMES, Names
-from manager.render.taint import CheckedText, Slot, composed, concat, is_tainted, taint
-from manager.render.unknown_names import LITERAL
+from copyhold.apis.values import value_class
+from copyhold.manager.render import gosyntax, layout, template_warnings, unknown_names
+from copyhold.manager.render.functions import CLOCKED, DECODERS, FILTERS, GLOBALS, LONGEST, BadArguments, tojson
+from copyhold.manager.render.lexer import COMMENT, ScriptLexer
+from copyhold.manager.render.names import NO_NAMES, Names
+from copyhold.manager.render.taint import CheckedText, Slot, composed, concat, is_tainted, taint
+from copyhold.manager.render.unknown_names import LITERAL
 
 CACHED = 2048
 SOURCE = 1 << 20  # the maximum length of a template

@@ -8,8 +8,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Any
 
-from manager.render.functions import indent
-from manager.render.taint import CheckedText, Part, Slot, Tainted, is_tainted, parts_of
+from copyhold.manager.render.functions import indent
+from copyhold.manager.render.taint import CheckedText, Part, Slot, Tainted, is_tainted, parts_of
 
 _WORD = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.+-]*|-[0-9.]+")
 

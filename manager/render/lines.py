@@ -5,8 +5,8 @@ from itertools import islice
 
 from yaml.nodes import MappingNode, Node, ScalarNode, SequenceNode
 
-from manager.render import text
-from policy.ssa.fields import index_of
+from copyhold.manager.render import text
+from copyhold.policy.ssa.fields import index_of
 
 
 def line_of(source: str, position: int, path: Sequence[str]) -> int | None:

@@ -11,11 +11,11 @@ from contextvars import ContextVar
 
 import orjson
 
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.render import wire
-from manager.render.documents import GoJob
-from manager.render.requests import gojob_as_sent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.render import wire
+from copyhold.manager.render.documents import GoJob
+from copyhold.manager.render.requests import gojob_as_sent
 
 BEFORE_LONG_RENDER: ContextVar[Callable[[], None]] = ContextVar("before_long_render", default=lambda: None)
 """Called before a task waits for a long render. It can raise Unavailable to postpone the render."""

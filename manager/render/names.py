@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from apis.values import value_class
+from copyhold.apis.values import value_class
 
 REQUEST_FIELDS = ("name", "namespace", "username", "groups", "timestamp", "reason")
 """The fields of the variable `request`."""

@@ -12,22 +12,22 @@ from typing import Any
 
 import orjson
 
-from apis.intent import Engine, Group, Query
-from apis.meta import Manifest
-from apis.problems import Invalid, Problem, Unavailable
-from apis.reasons import Reason
-from manager.common.progress import rendering
-from manager.common.turns import FairSlots
-from manager.render import wire
-from manager.render.batches import TOO_DEEP, TRIED, Batches, as_problem, restart_cause, worker_failure
-from manager.render.copies import Copier, blank_copy
-from manager.render.dispatch import Dispatcher
-from manager.render.documents import ChartJob, ChartTexts, Document, Documents, GoJob, Job, Origin, SubstitutionJob
-from manager.render.godata import GoJobs
-from manager.render.long_renders import BEFORE_LONG_RENDER, LongRenders
-from manager.render.output import RenderedText
-from manager.render.process import Ended, Overran
-from manager.render.requests import (
+from copyhold.apis.intent import Engine, Group, Query
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.common.progress import rendering
+from copyhold.manager.common.turns import FairSlots
+from copyhold.manager.render import wire
+from copyhold.manager.render.batches import TOO_DEEP, TRIED, Batches, as_problem, restart_cause, worker_failure
+from copyhold.manager.render.copies import Copier, blank_copy
+from copyhold.manager.render.dispatch import Dispatcher
+from copyhold.manager.render.documents import ChartJob, ChartTexts, Document, Documents, GoJob, Job, Origin, SubstitutionJob
+from copyhold.manager.render.godata import GoJobs
+from copyhold.manager.render.long_renders import BEFORE_LONG_RENDER, LongRenders
+from copyhold.manager.render.output import RenderedText
+from copyhold.manager.render.process import Ended, Overran
+from copyhold.manager.render.requests import (
     BatchObjects,
     Numbers,
     gotemplates_request,
@@ -37,9 +37,9 @@ from manager.render.requests import (
     rfc3339,
     with_texts,
 )
-from policy.plan.sources.queries import query_problems
-from policy.plan.writing.apply_condition import FAILED, TOO_MUCH
-from policy.substitution import Values
+from copyhold.policy.plan.sources.queries import query_problems
+from copyhold.policy.plan.writing.apply_condition import FAILED, TOO_MUCH
+from copyhold.policy.substitution import Values
 
 RESTARTS = 5  # the maximum attempts of a long render whose worker is stopped by other jobs
 

@@ -10,10 +10,10 @@ from typing import Any
 
 import orjson
 
-from manager.common import processes
-from manager.common.plan_memory import keep
-from manager.common.turns import TURN
-from manager.render import wire
+from copyhold.manager.common import processes
+from copyhold.manager.common.plan_memory import keep
+from copyhold.manager.common.turns import TURN
+from copyhold.manager.render import wire
 
 LIBRARIES = ("jinja2", "markupsafe", "orjson", "yaml", "re2", "tzdata", "cryptography", "_cffi_backend", "bcrypt")
 """The libraries that a worker must be able to import, wherever they are installed."""
@@ -44,7 +44,7 @@ class Worker:
         """Start a process and wait until it is ready. Raises OSError, Ended and Overran."""
         process = await processes.start(
             sys.executable,
-            *("-s", "-P", "-m", "manager.render.worker"),
+            *("-s", "-P", "-m", "copyhold.manager.render.worker"),
             *(orjson.dumps(asdict(limits)).decode(), str(os.getpid())),
             environment=wire.environment(LIBRARIES),
             stdin=asyncio.subprocess.PIPE,

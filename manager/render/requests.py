@@ -5,14 +5,14 @@ from dataclasses import replace
 from datetime import datetime
 from typing import Any
 
-from apis.intent import Engine, Group, Query
-from apis.meta import Manifest
-from apis.problems import Problem
-from apis.selector import Requirement, Selector
-from apis.values import value_class
-from manager.render.copies import copy_document
-from manager.render.documents import GoJob, Job
-from manager.render.names import NO_NAMES, Names
+from copyhold.apis.intent import Engine, Group, Query
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Problem
+from copyhold.apis.selector import Requirement, Selector
+from copyhold.apis.values import value_class
+from copyhold.manager.render.copies import copy_document
+from copyhold.manager.render.documents import GoJob, Job
+from copyhold.manager.render.names import NO_NAMES, Names
 
 
 @value_class

@@ -5,10 +5,10 @@ from dataclasses import replace
 from time import monotonic
 from typing import Any
 
-from manager.common.turns import TURN, FairSlots
-from manager.render import wire
-from manager.render.process import Ended, Overran, Worker
-from policy.memory import SPARE_RENDER
+from copyhold.manager.common.turns import TURN, FairSlots
+from copyhold.manager.render import wire
+from copyhold.manager.render.process import Ended, Overran, Worker
+from copyhold.policy.memory import SPARE_RENDER
 
 AFTER = 0.25
 """Seconds after which the batch of a regular worker is slow. A queue of quick batches starts no spare worker."""

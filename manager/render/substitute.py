@@ -14,12 +14,12 @@ from typing import Any
 
 import orjson
 
-from apis.problems import Blocked, Invalid
-from apis.reasons import Reason
-from manager.render import text, wire
-from manager.render.group import expand
-from manager.render.tree import Path, Tree, step
-from policy.substitution import EXPRESSION, Values, is_null
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.render import text, wire
+from copyhold.manager.render.group import expand
+from copyhold.manager.render.tree import Path, Tree, step
+from copyhold.policy.substitution import EXPRESSION, Values, is_null
 
 _REFERENCE = re.compile(r"\$\$?\{(?:\{[^{}]*\}|[^{}]*)\}")
 

@@ -3,10 +3,10 @@
 from collections.abc import Callable
 from time import monotonic, process_time
 
-from manager.common.confine import resident_memory
-from manager.render import wire
-from manager.render.gotemplate.bounds import ExecutionBudget
-from manager.render.gotemplate.errors import Exceeded
+from copyhold.manager.common.confine import resident_memory
+from copyhold.manager.render import wire
+from copyhold.manager.render.gotemplate.bounds import ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import Exceeded
 
 SLICE = 0.02
 """Seconds that a long render runs before it pauses."""

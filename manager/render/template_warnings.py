@@ -7,7 +7,7 @@ from typing import Any
 from jinja2 import pass_context
 from jinja2.runtime import Context
 
-from manager.render import functions
+from copyhold.manager.render import functions
 
 VARIABLE = "~warnings"  # no template can write this name
 MOST = 20  # warnings of one job

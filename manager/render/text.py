@@ -20,9 +20,9 @@ from yaml.events import (
 )
 from yaml.nodes import MappingNode, Node, ScalarNode, SequenceNode
 
-from apis.values import value_class
-from policy.kube.yaml_scalars import scalar as scalar
-from policy.kube.yaml_scalars import whole as whole
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.yaml_scalars import scalar as scalar
+from copyhold.policy.kube.yaml_scalars import whole as whole
 
 NODES = 100_000  # per document, aliases expanded
 DEPTH = 64

@@ -8,13 +8,13 @@ from typing import Any
 
 from jinja2 import Undefined
 
-from apis.advice import prefixed
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.render import functions, jinja, template_warnings
-from manager.render.jinja import CompiledTemplate, Failed
-from manager.render.names import NO_NAMES, Names
+from copyhold.apis.advice import prefixed
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.render import functions, jinja, template_warnings
+from copyhold.manager.render.jinja import CompiledTemplate, Failed
+from copyhold.manager.render.names import NO_NAMES, Names
 
 Tree = dict[str, Any]
 Path = tuple[str | int, ...]

@@ -9,12 +9,12 @@ from typing import Any
 
 from jinja2 import nodes
 
-from apis.advice import advised
-from apis.suggest import closest, did_you_mean
-from apis.values import value_class
-from manager.render import gosyntax
-from manager.render.functions import CLOCKED, FILTERS, GLOBALS
-from manager.render.names import REQUEST_FIELDS, Names, field
+from copyhold.apis.advice import advised
+from copyhold.apis.suggest import closest, did_you_mean
+from copyhold.apis.values import value_class
+from copyhold.manager.render import gosyntax
+from copyhold.manager.render.functions import CLOCKED, FILTERS, GLOBALS
+from copyhold.manager.render.names import REQUEST_FIELDS, Names, field
 
 Step = str | int
 

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import re2  # type: ignore[import-untyped]
 
-from apis.values import value_class
+from copyhold.apis.values import value_class
 
 LARGEST = (1 << 64) - 1
 _TAILS = r"(-([0-9A-Za-z\-]+(?:\.[0-9A-Za-z\-]+)*))?(\+([0-9A-Za-z\-]+(?:\.[0-9A-Za-z\-]+)*))?"

@@ -10,11 +10,11 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from apis.values import value_class
-from policy.defaults import TEMPLATE_STEPS
+from copyhold.apis.values import value_class
+from copyhold.policy.defaults import TEMPLATE_STEPS
 
 if TYPE_CHECKING:
-    from policy.settings import ControllerSettings
+    from copyhold.policy.settings import ControllerSettings
 
 HEADER = 4  # bytes: the length of the frame that follows, big-endian
 MIB = 1 << 20
@@ -76,7 +76,7 @@ def encodable(message: str) -> str:
 
 def environment(libraries: Iterable[str]) -> dict[str, str]:
     """Return the whole environment of a child process. PYTHONPATH names Copyhold and its libraries if Python needs that."""
-    own = str(Path(__file__).resolve().parents[2])
+    own = str(Path(__file__).parents[3])
     places = [own, *(place for place in map(_import_folder, libraries) if place)]
     installed = {sysconfig.get_path("purelib"), sysconfig.get_path("platlib")}
     path = [place for place in dict.fromkeys(places) if place not in installed]

@@ -31,15 +31,15 @@ from typing import Any, BinaryIO, NamedTuple
 
 import orjson
 
-from apis.problems import Blocked, Invalid, Problem
-from apis.reasons import Reason
-from manager.common.confine import allow_cpu, confine_self, resident_memory
-from manager.render import substitute as substitution
-from manager.render import wire
-from manager.render.group import BatchVariables, CompiledGroup, check_group, compile_group, query_text, render_job
-from manager.render.template_warnings import Warnings
-from manager.render.tree import Run, Tree
-from policy.substitution import Values
+from copyhold.apis.problems import Blocked, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.common.confine import allow_cpu, confine_self, resident_memory
+from copyhold.manager.render import substitute as substitution
+from copyhold.manager.render import wire
+from copyhold.manager.render.group import BatchVariables, CompiledGroup, check_group, compile_group, query_text, render_job
+from copyhold.manager.render.template_warnings import Warnings
+from copyhold.manager.render.tree import Run, Tree
+from copyhold.policy.substitution import Values
 
 TURN = 0.25
 """Seconds after which a batch of Go templates is answered in part, so that other requests can run."""
@@ -88,7 +88,7 @@ def queries(request: Tree, limits: wire.WorkerLimits) -> Iterator[Task]:
 
 def conditions(request: Tree, _: wire.WorkerLimits) -> Iterator[Task]:
     """One answer per (text, object): true or false."""
-    from policy.plan.writing.apply_condition import holds, is_ready
+    from copyhold.policy.plan.writing.apply_condition import holds, is_ready
 
     evaluate = is_ready if request["op"] == "readiness" else holds
     now = datetime.fromisoformat(request["now"])
@@ -99,7 +99,7 @@ def conditions(request: Tree, _: wire.WorkerLimits) -> Iterator[Task]:
 
 def where(request: Tree, _: wire.WorkerLimits) -> Iterator[Task]:
     """One answer per (text, variables): true or false."""
-    from policy.plan.sources.where import selects
+    from copyhold.policy.plan.sources.where import selects
 
     inputs = BatchVariables(request["objects"], "")
     for source, wanted in request["items"]:
@@ -112,7 +112,7 @@ def check(request: Tree, _: wire.WorkerLimits) -> Iterator[Task]:
     def work(group: Tree) -> list[tuple[Reason, str]]:
         problems = check_group(group)
         if group.get("gotemplate"):
-            from manager.render import gogroup
+            from copyhold.manager.render import gogroup
 
             problems += gogroup.check(group)
         return [(problem.reason, wire.encodable(problem.message)) for problem in problems]
@@ -122,7 +122,7 @@ def check(request: Tree, _: wire.WorkerLimits) -> Iterator[Task]:
 
 def gotemplates(request: Tree, limits: wire.WorkerLimits) -> Iterator[Task]:
     """One answer per job (`gotexts.supervised`)."""
-    from manager.render import gogroup, gotexts
+    from copyhold.manager.render import gogroup, gotexts
 
     now = datetime.fromisoformat(request["now"])
     pause = partial(_pause, limits) if request.get("long") else None
@@ -139,7 +139,7 @@ def gotemplates(request: Tree, limits: wire.WorkerLimits) -> Iterator[Task]:
 
 def goparse(request: Tree, _: wire.WorkerLimits) -> Iterator[Task]:
     """One answer per (name, text): null, or the syntax error."""
-    from manager.render import gotexts
+    from copyhold.manager.render import gotexts
 
     def work(name: str, source: str) -> None:
         gotexts.PARSED.template(name, source)
@@ -149,7 +149,7 @@ def goparse(request: Tree, _: wire.WorkerLimits) -> Iterator[Task]:
 
 def manifests(request: Tree, limits: wire.WorkerLimits) -> Iterator[Task]:
     """One answer per text: its documents."""
-    from manager.render import gotexts
+    from copyhold.manager.render import gotexts
 
     for source, lines, inputs in request["texts"]:
         yield Task(partial(gotexts.read, source, request["title"], limits.with_inputs(inputs), lines), request["title"])
@@ -169,7 +169,7 @@ def charts(request: Tree, limits: wire.WorkerLimits) -> Iterator[Task]:
 
 def mappings(request: Tree, limits: wire.WorkerLimits) -> Iterator[Task]:
     """One answer per text: null, or the reason why it is not valid as the values of a chart."""
-    from manager.render import gotexts
+    from copyhold.manager.render import gotexts
 
     for source in request["texts"]:
         yield Task(partial(gotexts.check_mapping, source, request["title"], limits), request["title"])
@@ -178,11 +178,11 @@ def mappings(request: Tree, limits: wire.WorkerLimits) -> Iterator[Task]:
 def prepare(request: Tree, _: wire.WorkerLimits) -> Iterator[Task]:
     """Load the engine for CEL or for Go templates, so that loading does not count toward the time limit of a batch."""
     if request["what"] == wire.CEL:
-        from policy import cel
+        from copyhold.policy import cel
 
         cel.compile("''.matches('')", {})  # also loads RE2
     else:
-        from manager.render import gogroup, gotexts  # noqa: F401 - gogroup is imported only to load it
+        from copyhold.manager.render import gogroup, gotexts  # noqa: F401 - gogroup is imported only to load it
 
         gotexts.PARSED.template("", "")
     return iter(())

@@ -2,11 +2,11 @@
 
 from dataclasses import replace
 
-from apis.problems import Problem
-from manager.render.documents import Document
-from manager.render.pool import Renderer
-from policy.kube.contents import CRD
-from policy.stakater.hooks import crd_files
+from copyhold.apis.problems import Problem
+from copyhold.manager.render.documents import Document
+from copyhold.manager.render.pool import Renderer
+from copyhold.policy.kube.contents import CRD
+from copyhold.policy.stakater.hooks import crd_files
 
 
 async def parse_chart(renderer: Renderer, output: str) -> tuple[list[Document], list[Document]]:

@@ -3,14 +3,14 @@
 from collections.abc import Callable
 from datetime import datetime
 
-from apis.intent import Family
-from apis.kind import EVERY, Kind, kinds
-from apis.meta import Manifest
-from apis.problems import Blocked, Gone, Problem
-from apis.reasons import Reason
-from manager.kube.interfaces import Cluster, Resource
-from manager.stakater.coexistence import check
-from manager.stakater.finalizers import write
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import EVERY, Kind, kinds
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Gone, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.interfaces import Cluster, Resource
+from copyhold.manager.stakater.coexistence import check
+from copyhold.manager.stakater.finalizers import write
 
 
 async def unhold(cluster: Cluster, now: Callable[[], datetime], families: frozenset[Family] = EVERY) -> list[tuple[str, Problem]]:

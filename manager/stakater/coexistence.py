@@ -8,13 +8,13 @@ Leases are therefore ignored, but a Lease that an older Pod of such a Deployment
 from collections.abc import Callable, Iterable, Iterator
 from datetime import datetime, timedelta
 
-from apis.intent import Family
-from apis.meta import Manifest
-from apis.problems import Blocked, Forbidden
-from apis.reasons import Reason
-from manager.election.group import PART_OF
-from manager.kube.interfaces import Cluster
-from manager.kube.resources import DEPLOYMENTS, LEASES
+from copyhold.apis.intent import Family
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Forbidden
+from copyhold.apis.reasons import Reason
+from copyhold.manager.election.group import PART_OF
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.kube.resources import DEPLOYMENTS, LEASES
 
 NAMES = {
     Family.V1: "template-operator-manager",

@@ -1,7 +1,7 @@
 """Changes the reason of a Problem to that of the stage in which it occurred, because the reason identifies the stage."""
 
-from apis.problems import Blocked, Forbidden, Invalid, Problem, Unavailable
-from apis.reasons import Reason
+from copyhold.apis.problems import Blocked, Forbidden, Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
 
 
 def with_reason(problem: Problem, reason: Reason, message: str = "") -> Problem:

@@ -5,24 +5,24 @@ from typing import Any
 
 import structlog
 
-from apis.intent import Family
-from apis.kind import Kind, Parent, kinds
-from apis.kind_definition import UNOBSERVED
-from apis.meta import Key
-from apis.problems import Problem, Stale
-from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.hooks import NATIVE
-from manager.reconcile.reconciler import ResourceReconciler, reconcile
-from manager.reconcile.state import ParentState
-from manager.stakater.generated.store import delete_renderings
-from manager.stakater.library import TemplateLoop
-from manager.stakater.v1.hooks import HOOKS
-from manager.stakater.v1.templates import V1TemplateLoop
-from manager.stakater.v2 import reconciler as v2
-from manager.stakater.v2.templates import V2TemplateLoop
-from policy.inventory.layout import is_of_predecessor
-from policy.ssa.entries import pinned
-from policy.upgrade.renderings import STORED
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import Kind, Parent, kinds
+from copyhold.apis.kind_definition import UNOBSERVED
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Problem, Stale
+from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.hooks import NATIVE
+from copyhold.manager.reconcile.reconciler import ResourceReconciler, reconcile
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.stakater.generated.store import delete_renderings
+from copyhold.manager.stakater.library import TemplateLoop
+from copyhold.manager.stakater.v1.hooks import HOOKS
+from copyhold.manager.stakater.v1.templates import V1TemplateLoop
+from copyhold.manager.stakater.v2 import reconciler as v2
+from copyhold.manager.stakater.v2.templates import V2TemplateLoop
+from copyhold.policy.inventory.layout import is_of_predecessor
+from copyhold.policy.ssa.entries import pinned
+from copyhold.policy.upgrade.renderings import STORED
 
 log = structlog.get_logger("copyhold")
 

@@ -1,9 +1,9 @@
 """Decides whether a Template needs Copyhold's finalizer, and adds or removes it."""
 
-from apis.instance_keys import STRICT
-from apis.kind import Kind
-from apis.meta import Manifest
-from manager.kube.interfaces import Cluster
+from copyhold.apis.instance_keys import STRICT
+from copyhold.apis.kind import Kind
+from copyhold.apis.meta import Manifest
+from copyhold.manager.kube.interfaces import Cluster
 
 
 def desired_finalizers(template: Manifest, finalizer: str, *, used: bool) -> list[str] | None:

@@ -8,15 +8,15 @@ Copyhold controller garbage-collects the inventory of instances that are deleted
 
 from collections.abc import Iterator
 
-from apis.intent import Family
-from apis.kind import parents
-from apis.meta import FINALIZER
-from apis.problems import Gone, Problem
-from manager.admission import guards
-from manager.admission.policies import API_VERSION, VALIDATING
-from manager.kube.interfaces import Cluster
-from manager.stakater.admission.hooks import COLLECTED, collection_name, name_of
-from manager.stakater.cleanup import find_resource, let_go
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import parents
+from copyhold.apis.meta import FINALIZER
+from copyhold.apis.problems import Gone, Problem
+from copyhold.manager.admission import guards
+from copyhold.manager.admission.policies import API_VERSION, VALIDATING
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.stakater.admission.hooks import COLLECTED, collection_name, name_of
+from copyhold.manager.stakater.cleanup import find_resource, let_go
 
 
 async def hand_over(cluster: Cluster, families: frozenset[Family]) -> list[tuple[str, Problem]]:

@@ -4,20 +4,20 @@ from collections.abc import Awaitable, Callable
 from dataclasses import field
 from datetime import datetime
 
-from apis.intent import Family
-from apis.meta import Key, Manifest, Ref
-from apis.values import value_class
-from manager.controller.cache import Cache
-from manager.controller.status_loop import StatusLoop
-from manager.election.elector import Elector
-from manager.kube.capabilities import CapabilityReader
-from manager.kube.interfaces import Cluster
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.render.helm.charts import Charts
-from manager.stakater.admission.hooks import name_of
-from manager.stakater.generated.store import RenderingStore
-from policy.kube.capabilities import Capabilities
-from policy.stakater.frozen import mode
+from copyhold.apis.intent import Family
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.values import value_class
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.status_loop import StatusLoop
+from copyhold.manager.election.elector import Elector
+from copyhold.manager.kube.capabilities import CapabilityReader
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.render.helm.charts import Charts
+from copyhold.manager.stakater.admission.hooks import name_of
+from copyhold.manager.stakater.generated.store import RenderingStore
+from copyhold.policy.kube.capabilities import Capabilities
+from copyhold.policy.stakater.frozen import mode
 
 
 @value_class

@@ -17,10 +17,10 @@ from dataclasses import dataclass, field
 
 from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram
 
-from apis.intent import Family
-from apis.kind import Parent, find
-from apis.meta import Key, Manifest
-from manager.reconcile.state import ParentState
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import Parent, find
+from copyhold.apis.meta import Key, Manifest
+from copyhold.manager.reconcile.state import ParentState
 
 PREFIXES = {Family.V1: "template_operator_", Family.LEGACY: "multi_tenant_operator_"}
 

@@ -4,19 +4,19 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
 
-from apis.intent import Family, Group, Intent
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.problems import Problem
-from manager.common.plan_memory import advise
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.rendering.rendered import RenderedInstance
-from manager.reconcile.rendering.sources import Inputs
-from manager.stakater.library import Library
-from manager.stakater.v1 import rendering as v1
-from manager.stakater.v2 import rendering as v2
-from policy.stakater.frozen import frozen_namespaces, may_freeze
-from policy.tenancy import Unit
+from copyhold.apis.intent import Family, Group, Intent
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Problem
+from copyhold.manager.common.plan_memory import advise
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
+from copyhold.manager.reconcile.rendering.sources import Inputs
+from copyhold.manager.stakater.library import Library
+from copyhold.manager.stakater.v1 import rendering as v1
+from copyhold.manager.stakater.v2 import rendering as v2
+from copyhold.policy.stakater.frozen import frozen_namespaces, may_freeze
+from copyhold.policy.tenancy import Unit
 
 Pairs = Sequence[tuple[Unit, Group]]
 

@@ -3,13 +3,13 @@
 from dataclasses import replace
 from datetime import datetime
 
-from apis.kind import Parent
-from apis.problems import Problem
-from manager.common.pacing import gathered
-from manager.reconcile.planning.live import LiveReader, read_metadata, resource_of
-from manager.reconcile.target_hooks import TargetHooks
-from policy.plan.decide import Item
-from policy.stakater.restored_instances import earlier_instance, may_be_restored
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Problem
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.reconcile.planning.live import LiveReader, read_metadata, resource_of
+from copyhold.manager.reconcile.target_hooks import TargetHooks
+from copyhold.policy.plan.decide import Item
+from copyhold.policy.stakater.restored_instances import earlier_instance, may_be_restored
 
 
 class InstanceTargets(TargetHooks):

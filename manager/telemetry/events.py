@@ -21,12 +21,12 @@ from itertools import count
 
 import structlog
 
-from apis.meta import GROUP, Manifest, Ref
-from apis.problems import Forbidden, Gone, Problem, Stale, Unavailable
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.kube.interfaces import Cluster, Resource
-from manager.telemetry.metrics import Metrics
+from copyhold.apis.meta import GROUP, Manifest, Ref
+from copyhold.apis.problems import Forbidden, Gone, Problem, Stale, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.interfaces import Cluster, Resource
+from copyhold.manager.telemetry.metrics import Metrics
 
 EVENTS = Resource("events.k8s.io", "v1", "Event", "events", namespaced=True)
 CONTROLLER = f"{GROUP}/manager"

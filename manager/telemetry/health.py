@@ -10,9 +10,9 @@ import re
 from collections.abc import Callable
 from http import HTTPStatus
 
-from apis.values import value_class
-from manager.transport.listener import Connection, Listener
-from manager.transport.server import Answer, Received, plain
+from copyhold.apis.values import value_class
+from copyhold.manager.transport.listener import Connection, Listener
+from copyhold.manager.transport.server import Answer, Received, plain
 
 HEAD_BOUND = 8192
 READ_SECONDS = 5.0

@@ -18,9 +18,9 @@ from typing import Any, TextIO
 import structlog
 from structlog.typing import EventDict, Processor, WrappedLogger
 
-from apis.intent import Identity
-from apis.meta import Key, Ref
-from apis.problems import Problem
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import Key, Ref
+from copyhold.apis.problems import Problem
 
 _CONTENT = "data stringdata binarydata body manifest manifests object objects content context params snapshot value values"
 _CREDENTIALS = "token accesstoken bearertoken idtoken authorization headers cookie password passwd secret"

@@ -26,10 +26,10 @@ from prometheus_client import (
 from prometheus_client.core import GaugeMetricFamily
 from prometheus_client.registry import Collector
 
-from apis.meta import GROUP, Ref
-from apis.values import value_class
-from manager.telemetry.notifications import NotificationMetrics
-from manager.telemetry.usage import ParentUsage
+from copyhold.apis.meta import GROUP, Ref
+from copyhold.apis.values import value_class
+from copyhold.manager.telemetry.notifications import NotificationMetrics
+from copyhold.manager.telemetry.usage import ParentUsage
 
 CONTENT_TYPE = CONTENT_TYPE_LATEST
 KINDS_BOUND = 100

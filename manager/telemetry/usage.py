@@ -8,8 +8,8 @@ from time import monotonic
 from prometheus_client.core import CounterMetricFamily
 from prometheus_client.registry import Collector
 
-from apis.meta import Ref
-from manager.common.turns import Usage
+from copyhold.apis.meta import Ref
+from copyhold.manager.common.turns import Usage
 
 TOP = 20
 """How many parents have a series in each metric."""

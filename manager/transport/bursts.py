@@ -6,7 +6,7 @@ in a row takes much less CPU time, and the other requests keep the server busy m
 
 import asyncio
 
-from manager.transport.endpoint import Response
+from copyhold.manager.transport.endpoint import Response
 
 LONGEST = 0.05
 """Seconds for which a response waits at most."""

@@ -23,13 +23,13 @@ from math import inf
 from types import TracebackType
 from typing import Self
 
-from apis.problems import Invalid, Problem, Unavailable
-from apis.reasons import Reason
-from manager.transport.agent import USER_AGENT
-from manager.transport.bursts import Bursts
-from manager.transport.connections import Connection, Dropped, Lines, NoHeaders
-from manager.transport.dial import dial
-from manager.transport.endpoint import Endpoint, Response, header
+from copyhold.apis.problems import Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.transport.agent import USER_AGENT
+from copyhold.manager.transport.bursts import Bursts
+from copyhold.manager.transport.connections import Connection, Dropped, Lines, NoHeaders
+from copyhold.manager.transport.dial import dial
+from copyhold.manager.transport.endpoint import Endpoint, Response, header
 
 CONNECTIONS = 24
 TIMEOUT = 40.0

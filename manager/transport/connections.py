@@ -7,8 +7,8 @@ from typing import Any, Protocol, cast
 
 from httptools import HttpParserError, HttpParserUpgrade, HttpResponseParser
 
-from apis.problems import Unavailable
-from manager.transport.endpoint import Response
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.transport.endpoint import Response
 
 HELD_BYTES = 1 << 20
 """Bytes of unread lines at which a stream stops reading from its socket."""

@@ -7,10 +7,10 @@ import ssl
 from dataclasses import replace
 from typing import cast
 
-from apis.problems import Unavailable
-from manager.transport.endpoint import Endpoint
-from manager.transport.proxy import Proxy
-from manager.transport.tunnel import Handshake, Refused, open_tunnel, socks_tunnel
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.transport.endpoint import Endpoint
+from copyhold.manager.transport.proxy import Proxy
+from copyhold.manager.transport.tunnel import Handshake, Refused, open_tunnel, socks_tunnel
 
 KEEP_ALIVE = {"TCP_KEEPIDLE": 30, "TCP_KEEPALIVE": 30, "TCP_KEEPINTVL": 10, "TCP_KEEPCNT": 3}
 """Probes start after 30 s of silence, and detect a dead peer after 60 s. TCP_KEEPALIVE is TCP_KEEPIDLE on macOS."""

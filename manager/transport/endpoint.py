@@ -5,11 +5,11 @@ from dataclasses import field, replace
 from typing import NamedTuple, Protocol
 from urllib.parse import quote
 
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.transport.proxy import Proxy, authority
-from manager.transport.tls import client_context
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.transport.proxy import Proxy, authority
+from copyhold.manager.transport.tls import client_context
 
 
 class Credentials(Protocol):

@@ -8,11 +8,11 @@ import aiohttp
 import aiohttp_socks
 from yarl import URL
 
-from apis.problems import Unavailable
-from manager.transport.agent import USER_AGENT
-from manager.transport.endpoint import Response
-from manager.transport.proxy import Proxy, Url, authority
-from manager.transport.tunnel import Refused, socks_options, socks_refusal
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.transport.agent import USER_AGENT
+from copyhold.manager.transport.endpoint import Response
+from copyhold.manager.transport.proxy import Proxy, Url, authority
+from copyhold.manager.transport.tunnel import Refused, socks_options, socks_refusal
 
 TIMEOUT = 30.0
 MAX_RESPONSE = 1 << 20  # bytes

@@ -16,7 +16,7 @@ from typing import Any, cast
 import structlog
 from aiohttp import HttpVersion11, web
 
-from manager.transport.server import PROCEED, Answer, Received
+from copyhold.manager.transport.server import PROCEED, Answer, Received
 
 _SILENT = logging.Logger("aiohttp", logging.CRITICAL + 1)
 _NO_HOST = re.compile(rb"\A\S+ \S+ HTTP/1\.1\r\n(?=(?:(?!host:)[^\r\n]+\r\n)*\r\n)", re.IGNORECASE)

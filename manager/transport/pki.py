@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
-from apis.values import value_class
+from copyhold.apis.values import value_class
 
 BACKDATED = timedelta(days=1)
 """How far a certificate is backdated, because a client's clock may be behind."""

@@ -6,7 +6,7 @@ from typing import Any, NamedTuple
 
 import httptools
 
-from apis.values import value_class
+from copyhold.apis.values import value_class
 
 LONGEST_HEADERS = 1 << 20
 """The maximum size of the request line and the headers together, in bytes."""

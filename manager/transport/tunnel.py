@@ -5,8 +5,8 @@ import re
 import socket
 from typing import Any
 
-from manager.transport.agent import USER_AGENT
-from manager.transport.proxy import Proxy, authority
+from copyhold.manager.transport.agent import USER_AGENT
+from copyhold.manager.transport.proxy import Proxy, authority
 
 MAX_RESPONSE = 1 << 16  # bytes
 _LOGIN = "requires a valid user name and password; set them in the proxy's URL"

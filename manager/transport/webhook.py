@@ -10,7 +10,7 @@ from collections.abc import Mapping
 import aiohttp
 from yarl import URL
 
-from apis.problems import Unavailable
+from copyhold.apis.problems import Unavailable
 
 TIMEOUT = 15.0
 

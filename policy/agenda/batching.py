@@ -5,17 +5,17 @@ from collections.abc import Iterable, Mapping, Set
 from dataclasses import replace
 from itertools import islice, pairwise
 
-from apis.intent import Intent, ScopeKind
-from apis.meta import Key
-from apis.reasons import Reason
-from apis.record import SHARED, Record
-from policy.inventory.layout import Layout, ShardBy, shard_order
-from policy.plan.decide import Decision
-from policy.plan.for_each.items import shared_by
-from policy.plan.order import Plan
-from policy.record_index import RecordIndex
-from policy.removal.budget import LimitedPlan
-from policy.ssa.payload import Desired
+from copyhold.apis.intent import Intent, ScopeKind
+from copyhold.apis.meta import Key
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED, Record
+from copyhold.policy.inventory.layout import Layout, ShardBy, shard_order
+from copyhold.policy.plan.decide import Decision
+from copyhold.policy.plan.for_each.items import shared_by
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.removal.budget import LimitedPlan
+from copyhold.policy.ssa.payload import Desired
 
 BATCH = 500
 """The number of targets that are planned at a time."""

@@ -1,6 +1,6 @@
 """Decides whether a change of the parent interrupts its running reconcile."""
 
-from apis.kind import Parent
+from copyhold.apis.kind import Parent
 
 
 def is_deleted(latest: Parent | None) -> bool:

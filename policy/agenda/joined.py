@@ -2,9 +2,9 @@
 
 from collections.abc import Set
 
-from apis.intent import Intent
-from apis.record import SHARED
-from policy.tenancy import BY_NAMESPACE, Tenancy, select, serves, terminating
+from copyhold.apis.intent import Intent
+from copyhold.apis.record import SHARED
+from copyhold.policy.tenancy import BY_NAMESPACE, Tenancy, select, serves, terminating
 
 
 def joined_units(intent: Intent, world: Tenancy, recorded: Set[str], *, reserved: frozenset[str]) -> frozenset[str]:

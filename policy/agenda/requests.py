@@ -1,8 +1,8 @@
 """The request to reconcile: an annotation with a token, which the status repeats after a complete reconcile."""
 
-from apis.kind import Parent
-from apis.meta import REQUEST_RECONCILE
-from policy.ssa.payload import digest_of
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import REQUEST_RECONCILE
+from copyhold.policy.ssa.payload import digest_of
 
 HANDLED = "lastHandledReconcileAt"
 """The field of the status. It is empty before the first request, and an earlier release removes it."""

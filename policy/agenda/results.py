@@ -2,11 +2,11 @@
 
 from collections.abc import Collection, Sequence
 
-from apis.meta import Key
-from apis.problems import Problem
-from apis.values import value_class
-from policy.plan.decide import Decision
-from policy.plan.order import Plan
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Problem
+from copyhold.apis.values import value_class
+from copyhold.policy.plan.decide import Decision
+from copyhold.policy.plan.order import Plan
 
 Units = frozenset[str] | None
 """Some units of a parent, or None for all."""

@@ -4,11 +4,11 @@ from collections.abc import Iterable, Mapping
 from dataclasses import field, replace
 from enum import Enum, auto
 
-from apis.meta import Key
-from apis.record import SHARED
-from apis.values import value_class
-from policy.agenda.batching import adds_target
-from policy.agenda.results import (
+from copyhold.apis.meta import Key
+from copyhold.apis.record import SHARED
+from copyhold.apis.values import value_class
+from copyhold.policy.agenda.batching import adds_target
+from copyhold.policy.agenda.results import (
     Batch,
     BudgetChecked,
     Entangled,
@@ -23,8 +23,8 @@ from policy.agenda.results import (
     Triggered,
     Written,
 )
-from policy.inventory.layout import shard_order
-from policy.plan.decide import Decision
+from copyhold.policy.inventory.layout import shard_order
+from copyhold.policy.plan.decide import Decision
 
 _PRECEDENCE = (Entangled, ParentBlocked, Interrupted, Failed)
 """If there are several causes to stop, a later one in this list replaces an earlier one."""

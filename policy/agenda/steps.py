@@ -6,11 +6,11 @@
 from collections.abc import Collection
 from dataclasses import replace
 
-from apis.values import value_class
-from policy.agenda.batching import LANES, next_batch
-from policy.agenda.results import Batch, Entangled, Planned, StepResult, Stop
-from policy.agenda.state import Agenda, Backlog, Extent, Phase, after
-from policy.plan.decide import Decision
+from copyhold.apis.values import value_class
+from copyhold.policy.agenda.batching import LANES, next_batch
+from copyhold.policy.agenda.results import Batch, Entangled, Planned, StepResult, Stop
+from copyhold.policy.agenda.state import Agenda, Backlog, Extent, Phase, after
+from copyhold.policy.plan.decide import Decision
 
 _WIDER = {
     Extent.REQUESTED: Extent.ALL_IN_BATCHES,

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from enum import Enum, auto
 from typing import NamedTuple
 
-from apis.parts import ANY_UNIT, part, split_part
+from copyhold.apis.parts import ANY_UNIT, part, split_part
 
 MAX_ITEMS = 200
 """Each item is read with a request of its own. More items are planned as whole units."""

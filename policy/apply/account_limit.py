@@ -1,8 +1,8 @@
 """Predicts that the controller may not impersonate the ServiceAccount of a parent."""
 
-from apis.kind import Parent
-from policy.account import Accounts, account_field, impersonation_denial, own_account
-from policy.kube.conditions import ready_of
+from copyhold.apis.kind import Parent
+from copyhold.policy.account import Accounts, account_field, impersonation_denial, own_account
+from copyhold.policy.kube.conditions import ready_of
 
 
 def limit_warnings(parent: Parent, accounts: Accounts) -> list[str]:

@@ -5,13 +5,13 @@ With `policy.wait` in all namespaces, any team could halt a rotation for the oth
 
 from collections.abc import Sequence
 
-from apis.meta import Manifest
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.selector import Requirement, Selector
-from policy.apply.copy_namespaces import covering, edited
-from policy.kube.label_selectors import label_selector
-from policy.tenancy import NAME_LABEL
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.selector import Requirement, Selector
+from copyhold.policy.apply.copy_namespaces import covering, edited
+from copyhold.policy.kube.label_selectors import label_selector
+from copyhold.policy.tenancy import NAME_LABEL
 
 GROUP = "canary"
 

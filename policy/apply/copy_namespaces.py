@@ -5,14 +5,14 @@ from collections.abc import Iterator, Sequence
 from fnmatch import fnmatchcase
 from shlex import quote
 
-from apis.copyhold.group import ResourceGroup
-from apis.intent import NameFilter
-from apis.meta import Manifest
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.selector import Selector
-from apis.values import value_class
-from policy.kube.label_selectors import label_selector
+from copyhold.apis.copyhold.group import ResourceGroup
+from copyhold.apis.intent import NameFilter
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.selector import Selector
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.label_selectors import label_selector
 
 _ANY = "*"
 

@@ -7,20 +7,20 @@ from copy import deepcopy
 from dataclasses import field, replace
 from hashlib import sha256
 
-from apis.copyhold.globaltenantresource import KIND
-from apis.intent import Creation, Identity, Query
-from apis.kind import Parent
-from apis.meta import ACCOUNTS_NAMESPACE, Manifest, Ref
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.selector import Selector
-from apis.values import value_class
-from policy.apply.copy_canary import with_canaries, without_canaries
-from policy.apply.copy_namespaces import NamespaceFlags, with_namespaces
-from policy.apply.field_managers import after_apply
-from policy.kube.label_selectors import label_selector
-from policy.plan.decide import Item, Owner, decide
-from policy.ssa.payload import LAST_APPLIED
+from copyhold.apis.copyhold.globaltenantresource import KIND
+from copyhold.apis.intent import Creation, Identity, Query
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE, Manifest, Ref
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.selector import Selector
+from copyhold.apis.values import value_class
+from copyhold.policy.apply.copy_canary import with_canaries, without_canaries
+from copyhold.policy.apply.copy_namespaces import NamespaceFlags, with_namespaces
+from copyhold.policy.apply.field_managers import after_apply
+from copyhold.policy.kube.label_selectors import label_selector
+from copyhold.policy.plan.decide import Item, Owner, decide
+from copyhold.policy.ssa.payload import LAST_APPLIED
 
 ALL_KEYS = "*"
 """The value of --keys that ends the choice of keys."""

@@ -2,16 +2,16 @@
 
 import orjson
 
-from apis.meta import Manifest
-from policy.kube.argocd import application_of
-from policy.ssa.entries import Entries, entries_of, is_own, with_owned
-from policy.ssa.field_sets import ANNOTATIONS, Field, Fields, as_tree, fields_of, with_ancestors
-from policy.ssa.field_values import value_at, without_fields
-from policy.ssa.payload import LAST_APPLIED, SERVER_SET, normalise
-from policy.ssa.reapply import last_applied, reapplied
-from policy.ssa.transfer import rendered
-from policy.ssa.writers import clients, without_marks
-from policy.tenancy import labels_of
+from copyhold.apis.meta import Manifest
+from copyhold.policy.kube.argocd import application_of
+from copyhold.policy.ssa.entries import Entries, entries_of, is_own, with_owned
+from copyhold.policy.ssa.field_sets import ANNOTATIONS, Field, Fields, as_tree, fields_of, with_ancestors
+from copyhold.policy.ssa.field_values import value_at, without_fields
+from copyhold.policy.ssa.payload import LAST_APPLIED, SERVER_SET, normalise
+from copyhold.policy.ssa.reapply import last_applied, reapplied
+from copyhold.policy.ssa.transfer import rendered
+from copyhold.policy.ssa.writers import clients, without_marks
+from copyhold.policy.tenancy import labels_of
 
 FIELD_MANAGER = "kubectl"
 """Users can then alternate between both commands. Only for this name does the server update kubectl's annotation."""

@@ -2,13 +2,13 @@
 
 from collections.abc import Mapping
 
-from apis.intent import Family
-from apis.kind import Parent
-from apis.meta import Key, Manifest, text_at
-from policy.rbac.generated import is_for_controller, is_generated, role_name, split_name
-from policy.rbac.permissions import WATCH_LABEL, Permission, permissions_of
-from policy.rbac.root_binding import has_list, is_edited_away, listed_namespaces, listing, root_binding
-from policy.tenancy import labels_of
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest, text_at
+from copyhold.policy.rbac.generated import is_for_controller, is_generated, role_name, split_name
+from copyhold.policy.rbac.permissions import WATCH_LABEL, Permission, permissions_of
+from copyhold.policy.rbac.root_binding import has_list, is_edited_away, listed_namespaces, listing, root_binding
+from copyhold.policy.tenancy import labels_of
 
 Objects = Mapping[Key, Manifest]
 Grants = dict[Key, set[Permission]]

@@ -1,12 +1,12 @@
 """Decides whether `copyhold delete --keep` can keep the targets of a parent, and prepares the parent for it."""
 
-from apis.intent import Deletion
-from apis.kind import Parent
-from apis.meta import OFFER, Manifest
-from apis.problems import Blocked, Invalid
-from apis.reasons import Reason
-from policy.apply.field_managers import deploying_tool
-from policy.plan.deletion import lacks_finalizer
+from copyhold.apis.intent import Deletion
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import OFFER, Manifest
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.policy.apply.field_managers import deploying_tool
+from copyhold.policy.plan.deletion import lacks_finalizer
 
 
 def check_keepable(parent: Parent, *, force: bool) -> None:

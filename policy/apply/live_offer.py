@@ -4,16 +4,25 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import Any
 
-from apis.copyhold.labels import LabelSelector
-from apis.copyhold.subject import SubjectKind
-from apis.kind import Parent
-from apis.meta import Manifest, text_at
-from apis.problems import Invalid
-from apis.reasons import Reason
-from policy.apply.field_managers import after_apply, deploying_tool
-from policy.apply.offer import TEMPLATE, Offer, Subject, is_part_of, offer_binder, offer_template, reader_name, subjects_in
-from policy.ssa.reapply import last_applied
-from policy.tenancy import NAME_LABEL
+from copyhold.apis.copyhold.labels import LabelSelector
+from copyhold.apis.copyhold.subject import SubjectKind
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest, text_at
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.policy.apply.field_managers import after_apply, deploying_tool
+from copyhold.policy.apply.offer import (
+    TEMPLATE,
+    Offer,
+    Subject,
+    is_part_of,
+    offer_binder,
+    offer_template,
+    reader_name,
+    subjects_in,
+)
+from copyhold.policy.ssa.reapply import last_applied
+from copyhold.policy.tenancy import NAME_LABEL
 
 _NEVER = "false"
 """Replaces an `autoIf` that an apply cannot remove, because another field manager owns it."""

@@ -6,18 +6,18 @@ import re
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
-from apis.copyhold import globalresourcepermittemplate, globaltenantresource
-from apis.copyhold.duration import extended_seconds
-from apis.copyhold.permittemplate import DEFAULT_LIMIT
-from apis.copyhold.subject import SubjectKind
-from apis.kind import Parent
-from apis.meta import ACCOUNTS_NAMESPACE, GROUP, OFFER, RBAC, Key, Manifest
-from apis.selector import Requirement, Selector
-from apis.values import value_class
-from policy.apply.ordering import Order
-from policy.kube.conditions import cut
-from policy.kube.label_selectors import label_selector
-from policy.tenancy import NAME_LABEL
+from copyhold.apis.copyhold import globalresourcepermittemplate, globaltenantresource
+from copyhold.apis.copyhold.duration import extended_seconds
+from copyhold.apis.copyhold.permittemplate import DEFAULT_LIMIT
+from copyhold.apis.copyhold.subject import SubjectKind
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE, GROUP, OFFER, RBAC, Key, Manifest
+from copyhold.apis.selector import Requirement, Selector
+from copyhold.apis.values import value_class
+from copyhold.policy.apply.ordering import Order
+from copyhold.policy.kube.conditions import cut
+from copyhold.policy.kube.label_selectors import label_selector
+from copyhold.policy.tenancy import NAME_LABEL
 
 TEMPLATE = globalresourcepermittemplate.KIND
 BINDER = globaltenantresource.KIND

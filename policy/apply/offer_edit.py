@@ -3,11 +3,11 @@
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.selector import Selector
-from apis.values import value_class
-from policy.apply.offer import Offer, Subject
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.selector import Selector
+from copyhold.apis.values import value_class
+from copyhold.policy.apply.offer import Offer, Subject
 
 REMOVE = "-"
 """After a name, it removes that name from its list, as in `kubectl label`."""

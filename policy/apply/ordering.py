@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import combinations, permutations
 from typing import NamedTuple
 
-from apis.meta import Key
+from copyhold.apis.meta import Key
 
 Keys = frozenset[Key]
 

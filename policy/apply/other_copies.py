@@ -3,13 +3,13 @@
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 
-from apis.intent import Query
-from apis.kind import Parent
-from apis.problems import Blocked, Invalid
-from apis.reasons import Reason
-from policy.apply.copy_parent import describe, source_of
-from policy.plan.decision import Item
-from policy.plan.messages.failures import some
+from copyhold.apis.intent import Query
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.policy.apply.copy_parent import describe, source_of
+from copyhold.policy.plan.decision import Item
+from copyhold.policy.plan.messages.failures import some
 
 Copiers = Mapping[str, tuple[Parent, Query]]
 """The parents that only copy a source, and that source, by the UID of the parent."""

@@ -4,12 +4,12 @@ from collections.abc import Iterator
 from itertools import zip_longest
 from typing import Any
 
-from apis.meta import GROUP, Key, Manifest
-from apis.problems import Blocked
-from apis.reasons import Reason
-from policy.apply.field_managers import after_apply
-from policy.ssa.payload import LAST_APPLIED, is_mark
-from policy.tenancy import terminating
+from copyhold.apis.meta import GROUP, Key, Manifest
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.policy.apply.field_managers import after_apply
+from copyhold.policy.ssa.payload import LAST_APPLIED, is_mark
+from copyhold.policy.tenancy import terminating
 
 
 def check_as_planned(key: Key, planned: Manifest | None, live: Manifest | None, applied: Manifest | None = None) -> None:

@@ -3,13 +3,13 @@
 from enum import StrEnum
 from typing import NamedTuple
 
-from apis.kind import Parent
-from apis.reasons import Reason
-from policy.agenda.requests import HANDLED, gets_answers, handled_token, requested_token
-from policy.kube.conditions import ready_of
-from policy.rollout.messages import user_step
-from policy.rollout.progress import Phase, Progress
-from policy.rollout.steering import is_current
+from copyhold.apis.kind import Parent
+from copyhold.apis.reasons import Reason
+from copyhold.policy.agenda.requests import HANDLED, gets_answers, handled_token, requested_token
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.rollout.messages import user_step
+from copyhold.policy.rollout.progress import Phase, Progress
+from copyhold.policy.rollout.steering import is_current
 
 
 class State(StrEnum):

@@ -7,21 +7,21 @@ from typing import Any
 
 from pydantic import ValidationError
 
-from apis import capsule
-from apis.copyhold.duration import seconds
-from apis.copyhold.query import Reference
-from apis.intent import Identity
-from apis.invalid import explain
-from apis.kind import Parent
-from apis.meta import Manifest, text_at
-from apis.problems import Blocked, Invalid
-from policy.account import Accounts, resolve_account
-from policy.capsule.hand_over import status_account
-from policy.capsule.metadata import IDENTITY, converted_metadata, non_empty, without_unset
-from policy.capsule.model import NATIVE_KINDS, Block, Replication, Spec
-from policy.capsule.own_kinds import object_warnings, template_warnings
-from policy.rbac.own_account import RUNNER
-from policy.ssa.fields import step
+from copyhold.apis import capsule
+from copyhold.apis.copyhold.duration import seconds
+from copyhold.apis.copyhold.query import Reference
+from copyhold.apis.intent import Identity
+from copyhold.apis.invalid import explain
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest, text_at
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.policy.account import Accounts, resolve_account
+from copyhold.policy.capsule.hand_over import status_account
+from copyhold.policy.capsule.metadata import IDENTITY, converted_metadata, non_empty, without_unset
+from copyhold.policy.capsule.model import NATIVE_KINDS, Block, Replication, Spec
+from copyhold.policy.capsule.own_kinds import object_warnings, template_warnings
+from copyhold.policy.rbac.own_account import RUNNER
+from copyhold.policy.ssa.fields import step
 
 _SYNTAX = re.compile(r"\{\{(.*?)\}\}|\{[{%#]", re.DOTALL)
 """A placeholder of Capsule, or text that would start a Jinja2 tag."""

@@ -5,15 +5,15 @@ from copy import deepcopy
 
 import orjson
 
-from apis import capsule
-from apis.intent import Deletion, Identity
-from apis.kind import Parent
-from apis.meta import GROUP, Manifest, text_at
-from apis.problems import Invalid
-from apis.reasons import Reason
-from policy.capsule.replications import applied_fields, listed_targets
-from policy.ssa.entries import minus, part_of
-from policy.ssa.ownership import paths
+from copyhold.apis import capsule
+from copyhold.apis.intent import Deletion, Identity
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import GROUP, Manifest, text_at
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.policy.capsule.replications import applied_fields, listed_targets
+from copyhold.policy.ssa.entries import minus, part_of
+from copyhold.policy.ssa.ownership import paths
 
 BEFORE = f"{GROUP}/before-hand-over"
 """The annotation on a replication with the settings that the hand-over has overwritten. A second run converts from them."""

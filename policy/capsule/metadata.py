@@ -4,10 +4,10 @@ import re
 from collections.abc import Container
 from typing import Any
 
-from apis import capsule
-from apis.meta import Manifest
-from policy.ssa.fields import step
-from policy.ssa.payload import SERVER_SET
+from copyhold.apis import capsule
+from copyhold.apis.meta import Manifest
+from copyhold.policy.ssa.fields import step
+from copyhold.policy.ssa.payload import SERVER_SET
 
 IDENTITY = ("apiVersion", "kind", "metadata")
 

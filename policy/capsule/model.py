@@ -8,11 +8,11 @@ from typing import Literal
 
 from pydantic import StrictBool
 
-from apis import capsule
-from apis.copyhold import globaltenantresource, tenantresource
-from apis.copyhold.duration import GoDuration
-from apis.copyhold.group import AdditionalMetadata
-from apis.meta import Manifest, Model
+from copyhold.apis import capsule
+from copyhold.apis.copyhold import globaltenantresource, tenantresource
+from copyhold.apis.copyhold.duration import GoDuration
+from copyhold.apis.copyhold.group import AdditionalMetadata
+from copyhold.apis.meta import Manifest, Model
 
 
 class Generator(Model):

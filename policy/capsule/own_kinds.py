@@ -3,8 +3,8 @@
 import re
 from collections.abc import Iterator
 
-from apis.meta import Manifest, Ref, text_at
-from policy.capsule.permit_kinds import GROUPS, permit_kind
+from copyhold.apis.meta import Manifest, Ref, text_at
+from copyhold.policy.capsule.permit_kinds import GROUPS, permit_kind
 
 _API_VERSION = re.compile(rf"""\bapiVersion["']?\s*:\s*["']?((?:{"|".join(map(re.escape, GROUPS))})/\w+)""")
 _REMEDY = "keep Capsule installed, or replace it before you uninstall Capsule"

@@ -1,9 +1,9 @@
 """Recognises Capsule's permit kinds under all their names, and names the edit for those that cannot be converted."""
 
-from apis import capsule
-from apis.copyhold import globalresourcepermittemplate, resourcepermittemplate
-from apis.meta import Manifest, Ref
-from apis.suggest import closest
+from copyhold.apis import capsule
+from copyhold.apis.copyhold import globalresourcepermittemplate, resourcepermittemplate
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.suggest import closest
 
 GROUPS = (capsule.GROUP, "addons.projectcapsule.dev")
 """Permits were a part of Capsule before they moved to an add-on."""

@@ -7,8 +7,8 @@ from typing import Literal
 
 from pydantic import StrictBool
 
-from apis.copyhold.permittemplate import Length
-from apis.meta import Manifest, Model
+from copyhold.apis.copyhold.permittemplate import Length
+from copyhold.apis.meta import Manifest, Model
 
 
 class Reference(Model):

@@ -8,18 +8,18 @@ from typing import Any
 
 from pydantic import ValidationError
 
-from apis.copyhold.duration import extended_seconds
-from apis.intent import Identity
-from apis.invalid import explain
-from apis.meta import Manifest
-from apis.problems import Blocked
-from apis.values import value_class
-from policy.account import Accounts, resolve_account
-from policy.capsule.metadata import IDENTITY, converted_metadata, non_empty, without_unset
-from policy.capsule.own_kinds import object_warnings, template_warnings
-from policy.capsule.permit_kinds import TEMPLATES
-from policy.capsule.permit_model import Block, PermitTemplate, Reference, Spec
-from policy.ssa.fields import step
+from copyhold.apis.copyhold.duration import extended_seconds
+from copyhold.apis.intent import Identity
+from copyhold.apis.invalid import explain
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked
+from copyhold.apis.values import value_class
+from copyhold.policy.account import Accounts, resolve_account
+from copyhold.policy.capsule.metadata import IDENTITY, converted_metadata, non_empty, without_unset
+from copyhold.policy.capsule.own_kinds import object_warnings, template_warnings
+from copyhold.policy.capsule.permit_kinds import TEMPLATES
+from copyhold.policy.capsule.permit_model import Block, PermitTemplate, Reference, Spec
+from copyhold.policy.ssa.fields import step
 
 DESCRIPTION = "info.projectcapsule.dev/description"
 LONGEST_DESCRIPTION = 1024

@@ -1,16 +1,16 @@
 """The rules of a parent that succeeds a Capsule replication."""
 
-from apis.intent import Creation
-from apis.meta import Manifest
-from apis.reasons import Reason
-from policy.capsule.replications import from_replication, replication_marks
-from policy.plan.decision import Decision, Owner, Verb
-from policy.plan.hooks import PlanHooks
-from policy.plan.rules import SKIPPED
-from policy.plan.writing.conflicts import repeated_conflict
-from policy.ssa.field_sets import Fields
-from policy.ssa.ownership import Live
-from policy.ssa.transfer import Transfer
+from copyhold.apis.intent import Creation
+from copyhold.apis.meta import Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.policy.capsule.replications import from_replication, replication_marks
+from copyhold.policy.plan.decision import Decision, Owner, Verb
+from copyhold.policy.plan.hooks import PlanHooks
+from copyhold.policy.plan.rules import SKIPPED
+from copyhold.policy.plan.writing.conflicts import repeated_conflict
+from copyhold.policy.ssa.field_sets import Fields
+from copyhold.policy.ssa.ownership import Live
+from copyhold.policy.ssa.transfer import Transfer
 
 
 class HandOverHooks(PlanHooks):

@@ -5,14 +5,14 @@ Unlike those of `copyhold rbac`, its rules name no objects, because a hand-over 
 
 from collections.abc import Iterator, Mapping
 
-from apis.intent import Group, Identity
-from apis.kind import Parent
-from apis.meta import RBAC, Manifest, Ref, text_at
-from policy.capsule.convert import Conversion
-from policy.capsule.hand_over import status_account
-from policy.capsule.replications import listed_targets
-from policy.rbac.needs import read_kinds, written_kinds
-from policy.rbac.permissions import BINDINGS, READ, ROLES, WRITE, GroupKind, binding, rbac_object
+from copyhold.apis.intent import Group, Identity
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import RBAC, Manifest, Ref, text_at
+from copyhold.policy.capsule.convert import Conversion
+from copyhold.policy.capsule.hand_over import status_account
+from copyhold.policy.capsule.replications import listed_targets
+from copyhold.policy.rbac.needs import read_kinds, written_kinds
+from copyhold.policy.rbac.permissions import BINDINGS, READ, ROLES, WRITE, GroupKind, binding, rbac_object
 
 
 def account_of(parent: Parent) -> Identity:

@@ -7,13 +7,13 @@ belongs to a replication. Its labels could have been copied.
 from functools import reduce
 from string import ascii_lowercase, digits
 
-from apis import capsule
-from apis.meta import Key, Manifest
-from policy.ssa.entries import Entries, entries_of, union
-from policy.ssa.field_sets import LABELS, Fields, fields_of
-from policy.ssa.ownership import reference_path, replication_of
-from policy.ssa.transfer import Transfer
-from policy.ssa.writers import without_marks
+from copyhold.apis import capsule
+from copyhold.apis.meta import Key, Manifest
+from copyhold.policy.ssa.entries import Entries, entries_of, union
+from copyhold.policy.ssa.field_sets import LABELS, Fields, fields_of
+from copyhold.policy.ssa.ownership import reference_path, replication_of
+from copyhold.policy.ssa.transfer import Transfer
+from copyhold.policy.ssa.writers import without_marks
 
 _LABEL_VALUES = ("replications", "resources", "true")  # other controllers of Capsule use the same keys
 

@@ -7,12 +7,12 @@ Text -> `parse` -> tree -> `check` -> types and meanings -> `compiler` -> closur
 `cel.@block` is not implemented, because only optimisers generate it.
 """
 
-from policy.cel.budget import LIMIT, Budget
-from policy.cel.environment import Environment, default
-from policy.cel.error import CelError, Exhausted
-from policy.cel.parse import Limits
-from policy.cel.program import CACHED, Program, compile
-from policy.cel.program import program as prepare
+from copyhold.policy.cel.budget import LIMIT, Budget
+from copyhold.policy.cel.environment import Environment, default
+from copyhold.policy.cel.error import CelError, Exhausted
+from copyhold.policy.cel.parse import Limits
+from copyhold.policy.cel.program import CACHED, Program, compile
+from copyhold.policy.cel.program import program as prepare
 
 __all__ = [
     "CACHED",

@@ -1,6 +1,6 @@
 """The cost budget of one evaluation. Work is charged in advance, so work that exceeds the budget uses no time or memory."""
 
-from policy.cel.error import Exhausted
+from copyhold.policy.cel.error import Exhausted
 
 LIMIT = 1_000_000  # cost units; the Kubernetes limit for one expression
 READ = 10  # characters or bytes read per unit

@@ -4,11 +4,11 @@ from collections.abc import Sequence
 from operator import is_
 from typing import Any
 
-from policy.cel.error import CelError
-from policy.cel.frame import BUDGET, Closure, Frame, SourceText
-from policy.cel.library import Overload
-from policy.cel.types import Type
-from policy.cel.values import INT_MAX, INT_MIN, name_of, normal
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.frame import BUDGET, Closure, Frame, SourceText
+from copyhold.policy.cel.library import Overload
+from copyhold.policy.cel.types import Type
+from copyhold.policy.cel.values import INT_MAX, INT_MIN, name_of, normal
 
 MISMATCH = "no such overload: the function does not take values of these types"
 OPEN = frozenset({"dyn"})  # types that accept any value

@@ -5,15 +5,15 @@ The tree is not modified: `Checked` stores the results by node id. An error name
 
 from collections.abc import Iterable
 
-from policy.cel import types, unify
-from policy.cel.checker import Checker, Visitors
-from policy.cel.environment import Environment, known
-from policy.cel.error import CelError
-from policy.cel.library import Overload
-from policy.cel.meaning import Candidates, Checked, Local, Unknown
-from policy.cel.mixed import mixed
-from policy.cel.signatures import OPERATORS
-from policy.cel.syntax import (
+from copyhold.policy.cel import types, unify
+from copyhold.policy.cel.checker import Checker, Visitors
+from copyhold.policy.cel.environment import Environment, known
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.library import Overload
+from copyhold.policy.cel.meaning import Candidates, Checked, Local, Unknown
+from copyhold.policy.cel.mixed import mixed
+from copyhold.policy.cel.signatures import OPERATORS
+from copyhold.policy.cel.syntax import (
     Bind,
     Call,
     Chain,
@@ -34,7 +34,7 @@ from policy.cel.syntax import (
     children,
     place,
 )
-from policy.cel.types import DYN, Type
+from copyhold.policy.cel.types import DYN, Type
 
 MISTAKES = 100  # the maximum number of errors reported for one expression
 

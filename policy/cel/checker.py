@@ -4,12 +4,12 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import Any
 
-from policy.cel import types, unify
-from policy.cel.environment import Environment
-from policy.cel.library import Signature
-from policy.cel.meaning import FIRST_SLOT, Checked, Variable
-from policy.cel.syntax import Node, ParseError
-from policy.cel.types import DYN, Type
+from copyhold.policy.cel import types, unify
+from copyhold.policy.cel.environment import Environment
+from copyhold.policy.cel.library import Signature
+from copyhold.policy.cel.meaning import FIRST_SLOT, Checked, Variable
+from copyhold.policy.cel.syntax import Node, ParseError
+from copyhold.policy.cel.types import DYN, Type
 
 SHOWN = 6  # the maximum number of overloads in a message
 

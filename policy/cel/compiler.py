@@ -7,18 +7,18 @@ not apply, the general functions in `operators` compute the result or report the
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
-from apis.values import value_class
-from policy.cel import operators, regex, types
-from policy.cel.budget import FAILURE, Budget
-from policy.cel.calls import certain, chosen, fixed
-from policy.cel.error import CelError, Exhausted
-from policy.cel.frame import BUDGET, Closure, Frame, SourceText
-from policy.cel.library import NamedConstant as Named
-from policy.cel.loops import LOOPS, Parts
-from policy.cel.meaning import Candidates, Checked, Local, Unknown, Variable
-from policy.cel.pairs import BINARY, pair
-from policy.cel.paths import converted, path
-from policy.cel.syntax import (
+from copyhold.apis.values import value_class
+from copyhold.policy.cel import operators, regex, types
+from copyhold.policy.cel.budget import FAILURE, Budget
+from copyhold.policy.cel.calls import certain, chosen, fixed
+from copyhold.policy.cel.error import CelError, Exhausted
+from copyhold.policy.cel.frame import BUDGET, Closure, Frame, SourceText
+from copyhold.policy.cel.library import NamedConstant as Named
+from copyhold.policy.cel.loops import LOOPS, Parts
+from copyhold.policy.cel.meaning import Candidates, Checked, Local, Unknown, Variable
+from copyhold.policy.cel.pairs import BINARY, pair
+from copyhold.policy.cel.paths import converted, path
+from copyhold.policy.cel.syntax import (
     Bind,
     Call,
     Chain,
@@ -36,7 +36,7 @@ from policy.cel.syntax import (
     Select,
     Unary,
 )
-from policy.cel.values import ABSENT, Optional, as_key
+from copyhold.policy.cel.values import ABSENT, Optional, as_key
 
 STEP = 8  # units for each step of a comprehension
 NODE = 5  # units for each node that a step evaluates

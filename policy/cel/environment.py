@@ -3,12 +3,12 @@
 from collections.abc import Iterable, Mapping
 from functools import cache
 
-from apis.values import value_class
-from policy.cel import types
-from policy.cel.library import Library, Macro, NamedConstant, Overload
-from policy.cel.parse import Limits
-from policy.cel.types import Type
-from policy.cel.values import TypeValue
+from copyhold.apis.values import value_class
+from copyhold.policy.cel import types
+from copyhold.policy.cel.library import Library, Macro, NamedConstant, Overload
+from copyhold.policy.cel.parse import Limits
+from copyhold.policy.cel.types import Type
+from copyhold.policy.cel.values import TypeValue
 
 LIMITS = Limits()
 
@@ -67,9 +67,9 @@ def vocabulary(libraries: Iterable[Library]) -> Vocabulary:
 @cache
 def default() -> Vocabulary:
     """Return the vocabulary for all CEL in Copyhold: the standard library, optionals, and the libraries in `ext`."""
-    from policy.cel.ext import LIBRARIES  # imported late, so that a process without CEL does not load them
-    from policy.cel.optionals import OPTIONAL
-    from policy.cel.standard import STANDARD
+    from copyhold.policy.cel.ext import LIBRARIES  # imported late, so that a process without CEL does not load them
+    from copyhold.policy.cel.optionals import OPTIONAL
+    from copyhold.policy.cel.standard import STANDARD
 
     return vocabulary((STANDARD, OPTIONAL, *LIBRARIES))
 

@@ -7,7 +7,7 @@ from bisect import bisect_right
 from collections.abc import Callable
 from typing import Any
 
-from policy.cel.error import CelError
+from copyhold.policy.cel.error import CelError
 
 Frame = list[Any]
 Closure = Callable[[Frame], Any]

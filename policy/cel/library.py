@@ -15,9 +15,9 @@ from dataclasses import dataclass, field
 from types import MappingProxyType
 from typing import Any
 
-from apis.values import value_class
-from policy.cel.syntax import Call, Node
-from policy.cel.types import Type
+from copyhold.apis.values import value_class
+from copyhold.policy.cel.syntax import Call, Node
+from copyhold.policy.cel.types import Type
 
 Fresh = Callable[[], int]
 Expander = Callable[[Call, Fresh], Node | None]  # None means that the macro does not apply to the call

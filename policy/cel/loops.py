@@ -3,11 +3,11 @@
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
-from apis.values import value_class
-from policy.cel.budget import FAILURE, MESSAGE, Budget
-from policy.cel.error import CelError, Exhausted
-from policy.cel.frame import BUDGET, Closure, Frame
-from policy.cel.values import LISTS, Key, as_key, key_of
+from copyhold.apis.values import value_class
+from copyhold.policy.cel.budget import FAILURE, MESSAGE, Budget
+from copyhold.policy.cel.error import CelError, Exhausted
+from copyhold.policy.cel.frame import BUDGET, Closure, Frame
+from copyhold.policy.cel.values import LISTS, Key, as_key, key_of
 
 
 @value_class

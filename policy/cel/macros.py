@@ -1,7 +1,7 @@
 """The macros, which the parser rewrites to comprehensions, bindings and presence tests."""
 
-from policy.cel.library import Expander, Fresh, Macro
-from policy.cel.syntax import Bind, Call, Has, Loop, LoopKind, Name, Node, OptionalMap, ParseError, Select
+from copyhold.policy.cel.library import Expander, Fresh, Macro
+from copyhold.policy.cel.syntax import Bind, Call, Has, Loop, LoopKind, Name, Node, OptionalMap, ParseError, Select
 
 
 def _variable(macro: str, node: Node) -> str:

@@ -2,10 +2,10 @@
 
 from dataclasses import dataclass, field
 
-from apis.values import value_class
-from policy.cel.library import NamedConstant as Named
-from policy.cel.library import Overload
-from policy.cel.types import DYN, Type
+from copyhold.apis.values import value_class
+from copyhold.policy.cel.library import NamedConstant as Named
+from copyhold.policy.cel.library import Overload
+from copyhold.policy.cel.types import DYN, Type
 
 FIRST_SLOT = 2  # the index of the first variable in a frame; see `policy.cel.frame`
 

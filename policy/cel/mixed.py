@@ -2,9 +2,9 @@
 
 from collections.abc import Iterable, Iterator
 
-from policy.cel.meaning import Checked
-from policy.cel.syntax import Call, Entry, ListItem, ListOf, MapOf, Node, ParseError, children
-from policy.cel.types import Type
+from copyhold.policy.cel.meaning import Checked
+from copyhold.policy.cel.syntax import Call, Entry, ListItem, ListOf, MapOf, Node, ParseError, children
+from copyhold.policy.cel.types import Type
 
 MIXED = frozenset({"format"})  # functions whose arguments may be lists with mixed types
 

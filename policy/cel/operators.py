@@ -6,10 +6,10 @@ Every function accepts any values, and raises CelError if the operator has no re
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from policy.cel.budget import Budget
-from policy.cel.error import CelError
-from policy.cel.times import Duration, Timestamp, duration, timestamp
-from policy.cel.values import (
+from copyhold.policy.cel.budget import Budget
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.times import Duration, Timestamp, duration, timestamp
+from copyhold.policy.cel.values import (
     ABSENT,
     INT_MAX,
     INT_MIN,

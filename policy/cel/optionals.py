@@ -2,13 +2,13 @@
 
 from typing import Any
 
-from policy.cel import macros
-from policy.cel.budget import Budget
-from policy.cel.error import CelError
-from policy.cel.library import Function, Library, globally, member
-from policy.cel.times import Duration
-from policy.cel.types import BOOL, T, list_of, optional_of
-from policy.cel.values import ABSENT, Optional, UInt
+from copyhold.policy.cel import macros
+from copyhold.policy.cel.budget import Budget
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.library import Function, Library, globally, member
+from copyhold.policy.cel.times import Duration
+from copyhold.policy.cel.types import BOOL, T, list_of, optional_of
+from copyhold.policy.cel.values import ABSENT, Optional, UInt
 
 
 def _is_zero_value(value: Any) -> bool:

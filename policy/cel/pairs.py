@@ -3,12 +3,12 @@
 from collections.abc import Callable, Mapping
 from typing import Any, Protocol
 
-from policy.cel import operators
-from policy.cel.budget import Budget
-from policy.cel.error import CelError
-from policy.cel.frame import BUDGET, Closure, Frame, SourceText
-from policy.cel.times import EARLIEST, LATEST, Duration, Timestamp
-from policy.cel.values import INT_MAX, INT_MIN, equal
+from copyhold.policy.cel import operators
+from copyhold.policy.cel.budget import Budget
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.frame import BUDGET, Closure, Frame, SourceText
+from copyhold.policy.cel.times import EARLIEST, LATEST, Duration, Timestamp
+from copyhold.policy.cel.values import INT_MAX, INT_MIN, equal
 
 Binary = Callable[[Any, Any, Budget], Any]
 BINARY: Mapping[str, Binary] = {

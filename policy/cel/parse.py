@@ -6,11 +6,11 @@ fields (a word in backticks after a dot). Message literals are recognised and re
 
 from collections.abc import Container, Mapping
 
-from apis.values import value_class
-from policy.cel import types
-from policy.cel.error import CelError
-from policy.cel.library import Macro
-from policy.cel.syntax import (
+from copyhold.apis.values import value_class
+from copyhold.policy.cel import types
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.library import Macro
+from copyhold.policy.cel.syntax import (
     Branch,
     Call,
     Chain,
@@ -31,7 +31,7 @@ from policy.cel.syntax import (
     children,
     place,
 )
-from policy.cel.tokens import END, Token, number, string, tokens
+from copyhold.policy.cel.tokens import END, Token, number, string, tokens
 
 
 @value_class

@@ -3,11 +3,11 @@
 from datetime import datetime
 from typing import Any
 
-from policy.cel import operators
-from policy.cel.error import CelError
-from policy.cel.frame import BINDINGS, Closure, Frame, SourceText
-from policy.cel.times import from_datetime
-from policy.cel.values import normal
+from copyhold.policy.cel import operators
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.frame import BINDINGS, Closure, Frame, SourceText
+from copyhold.policy.cel.times import from_datetime
+from copyhold.policy.cel.values import normal
 
 _FAILURES = (KeyError, TypeError, IndexError)  # after these errors of a lookup, the slow path decides
 

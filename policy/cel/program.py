@@ -5,17 +5,17 @@ from collections import OrderedDict
 from collections.abc import Mapping
 from typing import Any
 
-from apis.values import value_class
-from policy.cel import types
-from policy.cel.budget import LIMIT, Budget
-from policy.cel.check import check
-from policy.cel.compiler import Compiled, compiled
-from policy.cel.environment import LIMITS, Environment, default, typed
-from policy.cel.error import CelError, Exhausted
-from policy.cel.frame import Frame
-from policy.cel.parse import Limits, parse
-from policy.cel.types import Type
-from policy.cel.values import plain
+from copyhold.apis.values import value_class
+from copyhold.policy.cel import types
+from copyhold.policy.cel.budget import LIMIT, Budget
+from copyhold.policy.cel.check import check
+from copyhold.policy.cel.compiler import Compiled, compiled
+from copyhold.policy.cel.environment import LIMITS, Environment, default, typed
+from copyhold.policy.cel.error import CelError, Exhausted
+from copyhold.policy.cel.frame import Frame
+from copyhold.policy.cel.parse import Limits, parse
+from copyhold.policy.cel.types import Type
+from copyhold.policy.cel.values import plain
 
 CACHED = 256
 UNSPENT = Budget(0)  # for programs that never use their budget

@@ -3,8 +3,8 @@
 import re
 from typing import Any, Final
 
-from policy.cel.budget import Budget
-from policy.cel.error import CelError
+from copyhold.policy.cel.budget import Budget
+from copyhold.policy.cel.error import CelError
 
 MEMORY = 1 << 20  # bytes that one compiled pattern may take
 LONGEST = 4096  # the maximum length of a pattern

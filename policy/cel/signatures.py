@@ -2,8 +2,8 @@
 
 from collections.abc import Mapping
 
-from policy.cel.library import Signature
-from policy.cel.types import (
+from copyhold.policy.cel.library import Signature
+from copyhold.policy.cel.types import (
     BOOL,
     BYTES,
     DOUBLE,

@@ -6,12 +6,12 @@ from datetime import datetime
 from math import isfinite, isinf, isnan
 from typing import Any
 
-from policy.cel import macros, operators, regex, times
-from policy.cel.budget import READ, Budget
-from policy.cel.error import CelError
-from policy.cel.library import Function, Library, Overload, globally, member
-from policy.cel.times import SECOND, Duration, Timestamp
-from policy.cel.types import (
+from copyhold.policy.cel import macros, operators, regex, times
+from copyhold.policy.cel.budget import READ, Budget
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.library import Function, Library, Overload, globally, member
+from copyhold.policy.cel.times import SECOND, Duration, Timestamp
+from copyhold.policy.cel.types import (
     BOOL,
     BYTES,
     DOUBLE,
@@ -29,7 +29,7 @@ from policy.cel.types import (
     map_of,
     type_of,
 )
-from policy.cel.values import TypeValue, UInt, name_of
+from copyhold.policy.cel.values import TypeValue, UInt, name_of
 
 UNKNOWN = 3000  # units for a failed search for a time zone on disk
 CONVERSION = 30  # units for parsing a timestamp or duration, in addition to its length

@@ -5,8 +5,8 @@ A chain (`a && b && c`, `a + b - c`, `p ? x : q ? y : z`) is a single node, so i
 
 from typing import Any, Literal
 
-from apis.values import value_class
-from policy.cel.types import Type
+from copyhold.apis.values import value_class
+from copyhold.policy.cel.types import Type
 
 LoopKind = Literal["all", "exists", "exists_one", "map", "filter", "transformMap", "transformMapEntry"]
 

@@ -10,8 +10,8 @@ from functools import lru_cache, total_ordering
 from typing import Any, Self, cast
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
-from apis import go_duration
-from policy.cel.error import CelError
+from copyhold.apis import go_duration
+from copyhold.policy.cel.error import CelError
 
 SECOND = 1_000_000_000
 EPOCH = datetime(1970, 1, 1, tzinfo=UTC)

@@ -2,9 +2,9 @@
 
 import re
 
-from apis.values import value_class
-from policy.cel.syntax import ParseError
-from policy.cel.values import UINT_MAX, UInt
+from copyhold.apis.values import value_class
+from copyhold.policy.cel.syntax import ParseError
+from copyhold.policy.cel.values import UINT_MAX, UInt
 
 _PATTERN = re.compile(
     r"""

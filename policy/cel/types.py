@@ -4,8 +4,8 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from apis.values import value_class
-from policy.cel.error import CelError
+from copyhold.apis.values import value_class
+from copyhold.policy.cel.error import CelError
 
 
 @value_class

@@ -5,8 +5,8 @@
 
 from collections.abc import Mapping, Sequence
 
-from policy.cel import types
-from policy.cel.types import Type
+from copyhold.policy.cel import types
+from copyhold.policy.cel.types import Type
 
 Bindings = Mapping[str, Type]
 

@@ -21,11 +21,11 @@ from math import isnan
 from types import NoneType
 from typing import Any, ClassVar
 
-from apis.values import value_class
-from policy.cel import types
-from policy.cel.budget import Budget
-from policy.cel.error import CelError
-from policy.cel.times import Duration, Timestamp, from_datetime, from_timedelta
+from copyhold.apis.values import value_class
+from copyhold.policy.cel import types
+from copyhold.policy.cel.budget import Budget
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.times import Duration, Timestamp, from_datetime, from_timedelta
 
 INT_MIN = -(2**63)
 INT_MAX = 2**63 - 1

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from dataclasses import field, replace
 from typing import NamedTuple
 
-from apis.values import value_class
+from copyhold.apis.values import value_class
 
 
 class Streak(NamedTuple):

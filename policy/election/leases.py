@@ -18,10 +18,10 @@ from collections.abc import Iterable, Mapping
 from dataclasses import field, replace
 from enum import Enum, auto
 
-from apis.meta import older
-from apis.values import value_class
-from policy.election.membership import owner
-from policy.election.placeholders import PLACEHOLDERS, joining_order
+from copyhold.apis.meta import older
+from copyhold.apis.values import value_class
+from copyhold.policy.election.membership import owner
+from copyhold.policy.election.placeholders import PLACEHOLDERS, joining_order
 
 SHARD_PREFIX = "copyhold-shard-"
 MEMBER_PREFIX = "copyhold-member-"

@@ -6,7 +6,7 @@ Outdated replicas (`policy/upgrade/leases.py`) divide the shards among the holde
 from functools import lru_cache
 from itertools import pairwise, permutations
 
-from policy.election.membership import owner
+from copyhold.policy.election.membership import owner
 
 PLACEHOLDERS = (
     "placeholder-0-7ec6b0d9",

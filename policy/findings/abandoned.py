@@ -2,14 +2,14 @@
 
 from collections.abc import Collection, Iterable, Iterator
 
-from apis.kind import Parent
-from apis.meta import Key, Ref
-from apis.reasons import Reason
-from policy.findings.finding import Finding, Places, Urgency
-from policy.plan.messages.failures import counted, some
-from policy.plan.ownership.restore import was_restored
-from policy.removal.abandoned import AbandonedObject
-from policy.removal.cleanup import explain_command, release_command
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Ref
+from copyhold.apis.reasons import Reason
+from copyhold.policy.findings.finding import Finding, Places, Urgency
+from copyhold.policy.plan.messages.failures import counted, some
+from copyhold.policy.plan.ownership.restore import was_restored
+from copyhold.policy.removal.abandoned import AbandonedObject
+from copyhold.policy.removal.cleanup import explain_command, release_command
 
 _LISTED = 50
 

@@ -2,12 +2,12 @@
 
 from collections.abc import Iterable
 
-from apis.intent import Group
-from apis.meta import Key, split_api_version, text_at
-from apis.problems import Invalid
-from apis.record import Record
-from policy.findings.coverage import Coverage, Service
-from policy.kube.conditions import ready_of
+from copyhold.apis.intent import Group
+from copyhold.apis.meta import Key, split_api_version, text_at
+from copyhold.apis.problems import Invalid
+from copyhold.apis.record import Record
+from copyhold.policy.findings.coverage import Coverage, Service
+from copyhold.policy.kube.conditions import ready_of
 
 
 def absence(key: Key, found: Coverage, records: Iterable[Record]) -> str:

@@ -2,13 +2,13 @@
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-from apis.kind import Parent
-from apis.meta import ACCOUNTS_NAMESPACE, Manifest
-from apis.reasons import Reason
-from policy.account import Accounts, move_remedy, named_account
-from policy.findings.finding import Finding, Places, Urgency
-from policy.plan.messages.failures import some
-from policy.rbac.generated import is_generated
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE, Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.policy.account import Accounts, move_remedy, named_account
+from copyhold.policy.findings.finding import Finding, Places, Urgency
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.rbac.generated import is_generated
 
 RoleBindings = Mapping[str, Sequence[Manifest] | None]
 """The RoleBindings by namespace. None means that the user may not list them."""

@@ -4,30 +4,30 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from typing import NamedTuple
 
-from apis.copyhold.resourcepermit import TemplateKind
-from apis.intent import Deletion, Family, Group, Identity, KeyRef
-from apis.kind import Parent
-from apis.meta import Manifest, text_at
-from apis.problems import Invalid, Problem
-from apis.record import Record
-from apis.stakater.v2template import Mode
-from apis.values import value_class
-from policy.account import Accounts, own_account
-from policy.defaults import IMPERSONATION
-from policy.findings.finding import Finding, Places, Urgency, kubectl
-from policy.findings.lost_templates import Loss, lost_template_notes
-from policy.kube.contents import has_data
-from policy.permits.phases.schedule import is_finished
-from policy.permits.templates.durations import longest_duration
-from policy.plan.messages.failures import some
-from policy.platforms import Preset
-from policy.rbac.generated import has_roles
-from policy.rbac.own_account import lacks_account, line_to_add
-from policy.removal.reserved import Reservations
-from policy.stakater.plain_values import refusal, unchecked_parameters
-from policy.stakater.v2sources import check_same_tenant
-from policy.stakater.v2targets import check_confined
-from policy.tenancy import Tenancy, labels_of
+from copyhold.apis.copyhold.resourcepermit import TemplateKind
+from copyhold.apis.intent import Deletion, Family, Group, Identity, KeyRef
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest, text_at
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.apis.record import Record
+from copyhold.apis.stakater.v2template import Mode
+from copyhold.apis.values import value_class
+from copyhold.policy.account import Accounts, own_account
+from copyhold.policy.defaults import IMPERSONATION
+from copyhold.policy.findings.finding import Finding, Places, Urgency, kubectl
+from copyhold.policy.findings.lost_templates import Loss, lost_template_notes
+from copyhold.policy.kube.contents import has_data
+from copyhold.policy.permits.phases.schedule import is_finished
+from copyhold.policy.permits.templates.durations import longest_duration
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.platforms import Preset
+from copyhold.policy.rbac.generated import has_roles
+from copyhold.policy.rbac.own_account import lacks_account, line_to_add
+from copyhold.policy.removal.reserved import Reservations
+from copyhold.policy.stakater.plain_values import refusal, unchecked_parameters
+from copyhold.policy.stakater.v2sources import check_same_tenant
+from copyhold.policy.stakater.v2targets import check_confined
+from copyhold.policy.tenancy import Tenancy, labels_of
 
 REASON = "BeforeUpgrade"
 

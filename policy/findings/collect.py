@@ -3,14 +3,14 @@
 from collections.abc import Iterable, Iterator
 from datetime import datetime
 
-from apis.kind import EVERY, Parent, kinds
-from policy.findings.coverage import Coverage, Service
-from policy.findings.finding import UNREADABLE, Finding, Places, Urgency, kubectl, of_condition
-from policy.findings.parents import parent_findings
-from policy.findings.permits import permit_findings
-from policy.findings.upgrade import offer_findings
-from policy.kube.conditions import ready_of
-from policy.permits.templates.template_warnings import WARNINGS
+from copyhold.apis.kind import EVERY, Parent, kinds
+from copyhold.policy.findings.coverage import Coverage, Service
+from copyhold.policy.findings.finding import UNREADABLE, Finding, Places, Urgency, kubectl, of_condition
+from copyhold.policy.findings.parents import parent_findings
+from copyhold.policy.findings.permits import permit_findings
+from copyhold.policy.findings.upgrade import offer_findings
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.permits.templates.template_warnings import WARNINGS
 
 KINDS = tuple(kind for kind in kinds(EVERY) if kind.status)
 """The kinds that can have findings: parents, permits, templates and Tenants."""

@@ -4,20 +4,20 @@ from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
 from enum import StrEnum
 
-from apis.intent import Group, Intent, ScopeKind
-from apis.kind import Parent
-from apis.meta import Key
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.record import Record
-from apis.values import value_class
-from policy.findings.exclusions import group_exclusions, item_rules, scope_exclusion
-from policy.findings.finding import UNREADABLE
-from policy.findings.places import ListedTargets, namespaces_of
-from policy.kube.conditions import ready_of
-from policy.overview.states import State, parent_standing, state_of, unit_standings
-from policy.plan.messages.failures import counted, some
-from policy.tenancy import BY_NAMESPACE, WITH_TENANTS, Tenancy
+from copyhold.apis.intent import Group, Intent, ScopeKind
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.policy.findings.exclusions import group_exclusions, item_rules, scope_exclusion
+from copyhold.policy.findings.finding import UNREADABLE
+from copyhold.policy.findings.places import ListedTargets, namespaces_of
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.overview.states import State, parent_standing, state_of, unit_standings
+from copyhold.policy.plan.messages.failures import counted, some
+from copyhold.policy.tenancy import BY_NAMESPACE, WITH_TENANTS, Tenancy
 
 _OF_SOME_UNITS = frozenset({Reason.FAILED, Reason.UNHEALTHY, Reason.PROGRESSING, Reason.ROLLOUT_HALTED, Reason.PRUNE_BLOCKED})
 """With any other reason, a parent that is not Ready applies nothing."""

@@ -3,11 +3,11 @@
 from collections.abc import Collection, Iterator, Mapping
 from fnmatch import fnmatchcase
 
-from apis.intent import Group, Intent, Query, ScopeKind
-from apis.meta import Key, Manifest, Ref, split_api_version
-from apis.selector import Requirement, Selector
-from policy.plan.messages.failures import some
-from policy.tenancy import WITH_TENANTS, Tenancy, exact_names, how_to_join, labels_of, needs_exact_name, terminating
+from copyhold.apis.intent import Group, Intent, Query, ScopeKind
+from copyhold.apis.meta import Key, Manifest, Ref, split_api_version
+from copyhold.apis.selector import Requirement, Selector
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.tenancy import WITH_TENANTS, Tenancy, exact_names, how_to_join, labels_of, needs_exact_name, terminating
 
 _NO_SELECTOR = Selector()
 

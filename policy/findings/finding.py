@@ -4,11 +4,11 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from enum import IntEnum, StrEnum
 
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.values import value_class
-from policy.kube.timestamps import parse_time
-from policy.plan.messages.parts import Failure
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.plan.messages.parts import Failure
 
 GRACE = timedelta(minutes=1)
 """How long the controller may take to react before that is a finding."""

@@ -2,12 +2,12 @@
 
 from collections.abc import Iterable, Iterator
 
-from apis.meta import Key
-from apis.reasons import Reason
-from policy.findings.finding import Action, Finding, Places, Urgency
-from policy.plan.messages.failures import counted, some
-from policy.removal.confirmations import confirm_command
-from policy.removal.left_data import LeftObject
+from copyhold.apis.meta import Key
+from copyhold.apis.reasons import Reason
+from copyhold.policy.findings.finding import Action, Finding, Places, Urgency
+from copyhold.policy.plan.messages.failures import counted, some
+from copyhold.policy.removal.confirmations import confirm_command
+from copyhold.policy.removal.left_data import LeftObject
 
 _LISTED = 50
 

@@ -5,12 +5,12 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from shlex import quote
 from typing import NamedTuple
 
-from apis.copyhold.resourcepermit import TemplateKind
-from apis.kind import Parent
-from apis.meta import OFFER, Manifest, text_at
-from policy.account import AUTHENTICATED, groups_of
-from policy.permits.approval.requester import APPROVE, REQUEST, Permission, Standing, binders_of, bindings_of
-from policy.plan.messages.failures import some
+from copyhold.apis.copyhold.resourcepermit import TemplateKind
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import OFFER, Manifest, text_at
+from copyhold.policy.account import AUTHENTICATED, groups_of
+from copyhold.policy.permits.approval.requester import APPROVE, REQUEST, Permission, Standing, binders_of, bindings_of
+from copyhold.policy.plan.messages.failures import some
 
 _ROLES = {REQUEST: "copyhold-permit-requester", APPROVE: "copyhold-permit-reviewer"}
 _NO_OFFER = {"kind": TemplateKind.LOCAL, "name": ""}

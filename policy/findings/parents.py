@@ -4,21 +4,31 @@ from collections.abc import Iterator
 from dataclasses import replace
 from datetime import datetime, timedelta
 
-from apis.kind import Parent
-from apis.reasons import Reason
-from apis.record import Record
-from policy.findings.finding import GRACE, Action, Finding, Places, Urgency, changed_at, kubectl, of_condition, unobserved
-from policy.findings.places import ListedTargets
-from policy.findings.rollouts import rollout_findings
-from policy.kube.conditions import ready_of
-from policy.kube.contents import is_binding
-from policy.kube.timestamps import parse_time
-from policy.overview.states import State, state_of, unit_standings
-from policy.plan.messages.failures import some
-from policy.plan.messages.parts import NEED_CONFIRMATION, failures_in
-from policy.removal.confirmations import confirm_command
-from policy.rollout.progress import Phase, Progress
-from policy.upgrade.parents import stalled_at_upgrade
+from copyhold.apis.kind import Parent
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.policy.findings.finding import (
+    GRACE,
+    Action,
+    Finding,
+    Places,
+    Urgency,
+    changed_at,
+    kubectl,
+    of_condition,
+    unobserved,
+)
+from copyhold.policy.findings.places import ListedTargets
+from copyhold.policy.findings.rollouts import rollout_findings
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.kube.contents import is_binding
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.overview.states import State, state_of, unit_standings
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.plan.messages.parts import NEED_CONFIRMATION, failures_in
+from copyhold.policy.removal.confirmations import confirm_command
+from copyhold.policy.rollout.progress import Phase, Progress
+from copyhold.policy.upgrade.parents import stalled_at_upgrade
 
 SLOW = timedelta(minutes=15)
 """Work that lasts longer is a failure, as in the alert CopyholdParentNotReady."""

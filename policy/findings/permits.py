@@ -5,16 +5,16 @@ from dataclasses import replace
 from datetime import datetime, timedelta
 from functools import partial
 
-from apis.copyhold.permitstatus import Phase
-from apis.kind import Parent
-from apis.reasons import Reason
-from policy.findings.finding import GRACE, Action, Finding, Places, Urgency, of_condition, unobserved
-from policy.kube.conditions import ready_of
-from policy.kube.timestamps import parse_time
-from policy.permits.audit.excess import REMAINS, WIDENED, excess_of
-from policy.permits.exceptions.recognition import overrides_of
-from policy.permits.phases.schedule import ENDED, GIVING, UNDECIDED, active_of, ending
-from policy.permits.reasons import REQUEST_AGAIN, TransitionReason
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.kind import Parent
+from copyhold.apis.reasons import Reason
+from copyhold.policy.findings.finding import GRACE, Action, Finding, Places, Urgency, of_condition, unobserved
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.permits.audit.excess import REMAINS, WIDENED, excess_of
+from copyhold.policy.permits.exceptions.recognition import overrides_of
+from copyhold.policy.permits.phases.schedule import ENDED, GIVING, UNDECIDED, active_of, ending
+from copyhold.policy.permits.reasons import REQUEST_AGAIN, TransitionReason
 
 REMAINS_URGENT = timedelta(days=1)
 """After this time, remaining objects are only a note. The search is not repeated, so their deletion cannot end the finding."""

@@ -3,14 +3,14 @@
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from apis.intent import ScopeKind
-from apis.kind import EVERY, parents
-from apis.meta import ACTIVE_UNTIL_PREFIX, Key, Manifest, Ref, text_at
-from policy.permits.exceptions.preview import replaced_values
-from policy.permits.exceptions.record import records_of
-from policy.ssa.field_sets import ANNOTATIONS, fields_of, readable
-from policy.ssa.origin import PERMIT_MANAGER, display_title, origins
-from policy.ssa.ownership import Holding, entry_of, summarize
+from copyhold.apis.intent import ScopeKind
+from copyhold.apis.kind import EVERY, parents
+from copyhold.apis.meta import ACTIVE_UNTIL_PREFIX, Key, Manifest, Ref, text_at
+from copyhold.policy.permits.exceptions.preview import replaced_values
+from copyhold.policy.permits.exceptions.record import records_of
+from copyhold.policy.ssa.field_sets import ANNOTATIONS, fields_of, readable
+from copyhold.policy.ssa.origin import PERMIT_MANAGER, display_title, origins
+from copyhold.policy.ssa.ownership import Holding, entry_of, summarize
 
 _KINDS = {kind.manager_prefix: kind.kind for kind in parents(EVERY)}
 

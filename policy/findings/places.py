@@ -3,14 +3,14 @@
 from collections.abc import Collection, Iterable
 from functools import cached_property
 
-from apis.intent import ScopeKind
-from apis.kind import Parent
-from apis.problems import Blocked
-from apis.record import Record
-from policy.findings.finding import Places
-from policy.inventory.items import records_of
-from policy.inventory.writes import MAX_FAILED_ITEMS
-from policy.removal.containers import NAMESPACE
+from copyhold.apis.intent import ScopeKind
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Blocked
+from copyhold.apis.record import Record
+from copyhold.policy.findings.finding import Places
+from copyhold.policy.inventory.items import records_of
+from copyhold.policy.inventory.writes import MAX_FAILED_ITEMS
+from copyhold.policy.removal.containers import NAMESPACE
 
 
 class ListedTargets:

@@ -5,18 +5,18 @@ from dataclasses import replace
 from datetime import datetime
 from functools import partial
 
-from apis.kind import Parent
-from apis.problems import Invalid
-from apis.reasons import Reason
-from policy.findings.finding import GRACE, Action, Finding, Urgency, changed_at, of_condition
-from policy.findings.places import ListedTargets
-from policy.health.rules import is_awaited
-from policy.kube.conditions import ready_of
-from policy.plan.messages.parts import failures_in
-from policy.rollout.advance import wave_deadline
-from policy.rollout.progress import Phase, Progress, Requests, WaitingFor
-from policy.rollout.steering import command, obstacle
-from policy.rollout.workloads import pod_hint
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.policy.findings.finding import GRACE, Action, Finding, Urgency, changed_at, of_condition
+from copyhold.policy.findings.places import ListedTargets
+from copyhold.policy.health.rules import is_awaited
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.plan.messages.parts import failures_in
+from copyhold.policy.rollout.advance import wave_deadline
+from copyhold.policy.rollout.progress import Phase, Progress, Requests, WaitingFor
+from copyhold.policy.rollout.steering import command, obstacle
+from copyhold.policy.rollout.workloads import pod_hint
 
 
 def rollout_findings(parent: Parent, targets: ListedTargets, now: datetime) -> Iterator[Finding]:

@@ -3,8 +3,8 @@
 import shlex
 from collections.abc import Sequence
 
-from apis.meta import Manifest, text_at
-from apis.values import value_class
+from copyhold.apis.meta import Manifest, text_at
+from copyhold.apis.values import value_class
 
 _IMAGE_FAULTS = frozenset({"ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName"})
 

@@ -5,16 +5,16 @@ import shlex
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from apis.kind import Parent
-from apis.meta import Key, Manifest, Ref, text_at
-from policy.apply.field_managers import deploying_tool, is_shared_with_argo_cd
-from policy.apply.live_offer import offered_role
-from policy.apply.offer import binder_of, is_offer
-from policy.findings.finding import Finding, Places, Urgency
-from policy.kube.argocd import COMPARE_OPTIONS, INCLUDE_MUTATIONS, includes_mutations, resources_of
-from policy.rbac.generated import ENDS_WITH_PARENT, has_roles, is_generated, role_name
-from policy.rbac.root_binding import prunes_by_namespace
-from policy.upgrade.roles import is_earlier_output
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest, Ref, text_at
+from copyhold.policy.apply.field_managers import deploying_tool, is_shared_with_argo_cd
+from copyhold.policy.apply.live_offer import offered_role
+from copyhold.policy.apply.offer import binder_of, is_offer
+from copyhold.policy.findings.finding import Finding, Places, Urgency
+from copyhold.policy.kube.argocd import COMPARE_OPTIONS, INCLUDE_MUTATIONS, includes_mutations, resources_of
+from copyhold.policy.rbac.generated import ENDS_WITH_PARENT, has_roles, is_generated, role_name
+from copyhold.policy.rbac.root_binding import prunes_by_namespace
+from copyhold.policy.upgrade.roles import is_earlier_output
 
 REASON = "UpgradeIncomplete"
 

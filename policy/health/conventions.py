@@ -13,9 +13,9 @@ from collections.abc import Iterator, Mapping
 from itertools import chain
 from typing import Any, NamedTuple
 
-from apis.meta import Manifest
-from apis.reasons import Reason
-from policy.ssa.ownership import MANAGER_PREFIX
+from copyhold.apis.meta import Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.policy.ssa.ownership import MANAGER_PREFIX
 
 
 class Signal(NamedTuple):

@@ -14,16 +14,16 @@ from dataclasses import replace
 from itertools import chain
 from typing import Any
 
-from apis.meta import RBAC, RESTART_MANAGER, Key, Manifest
-from apis.problems import Problem
-from apis.reasons import Reason
-from apis.record import MESSAGE_LIMIT, Record
-from apis.values import value_class
-from policy.health.conventions import UNOBSERVED, is_behind, may_be_outdated, read_status
-from policy.kube.conditions import cut
-from policy.record_index import UNJUDGED_NOTE
-from policy.ssa.ownership import MANAGER_PREFIX
-from policy.ssa.payload import Desired
+from copyhold.apis.meta import RBAC, RESTART_MANAGER, Key, Manifest
+from copyhold.apis.problems import Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import MESSAGE_LIMIT, Record
+from copyhold.apis.values import value_class
+from copyhold.policy.health.conventions import UNOBSERVED, is_behind, may_be_outdated, read_status
+from copyhold.policy.kube.conditions import cut
+from copyhold.policy.record_index import UNJUDGED_NOTE
+from copyhold.policy.ssa.ownership import MANAGER_PREFIX
+from copyhold.policy.ssa.payload import Desired
 
 
 @value_class

@@ -3,12 +3,12 @@
 from collections.abc import Iterable
 from sys import intern
 
-from apis.intent import Pace
-from apis.meta import Key, Manifest, Ref
-from apis.reasons import Reason
-from apis.record import Record
-from apis.seen import parse_seen
-from policy.inventory.values import (
+from copyhold.apis.intent import Pace
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.seen import parse_seen
+from copyhold.policy.inventory.values import (
     cut,
     decode_change,
     encode_change,

@@ -4,11 +4,11 @@ import re
 from collections import Counter
 from enum import StrEnum
 
-from apis.meta import Key, Manifest
-from apis.record import Record
-from apis.values import value_class
-from policy.election.membership import stable_hash
-from policy.inventory.values import (
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.policy.election.membership import stable_hash
+from copyhold.policy.inventory.values import (
     Records,
     unreadable,
 )

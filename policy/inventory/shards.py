@@ -14,12 +14,12 @@ from zlib import error as ZlibError  # noqa: N812 - the usual name style for an 
 
 import orjson
 
-from apis.intent import Pace, Policy
-from apis.meta import Key, Manifest, Ref
-from apis.record import Record
-from apis.seen import parse_seen
-from apis.values import value_class
-from policy.inventory.values import (
+from copyhold.apis.intent import Pace, Policy
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.record import Record
+from copyhold.apis.seen import parse_seen
+from copyhold.apis.values import value_class
+from copyhold.policy.inventory.values import (
     Records,
     cut,
     decode_change,

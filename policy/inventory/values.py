@@ -6,12 +6,12 @@ from functools import cache
 
 import orjson
 
-from apis.intent import Creation, Deletion, Pace, Policy
-from apis.meta import Key, Manifest
-from apis.problems import Blocked
-from apis.reasons import Reason
-from apis.record import PendingChange, Record
-from policy.kube.timestamps import parse_time
+from copyhold.apis.intent import Creation, Deletion, Pace, Policy
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import PendingChange, Record
+from copyhold.policy.kube.timestamps import parse_time
 
 MESSAGE = 1_024  # bytes of one message, as JSON
 MESSAGES = 256 * 1_024  # bytes of all messages in one status or one shard

@@ -17,16 +17,16 @@ from dataclasses import field, replace
 from heapq import nsmallest
 from itertools import accumulate
 
-from apis.meta import Key, Manifest
-from apis.reasons import Reason
-from apis.record import Record
-from apis.values import value_class
-from policy.inventory.items import ready_status, status_items
-from policy.inventory.layout import FULL, Layout, ShardBy, choose, fits_inline, shards_for
-from policy.inventory.shards import Shard, encode
-from policy.inventory.values import Records
-from policy.kube.deep_json import encode_json
-from policy.record_index import RecordIndex
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.policy.inventory.items import ready_status, status_items
+from copyhold.policy.inventory.layout import FULL, Layout, ShardBy, choose, fits_inline, shards_for
+from copyhold.policy.inventory.shards import Shard, encode
+from copyhold.policy.inventory.values import Records
+from copyhold.policy.kube.deep_json import encode_json
+from copyhold.policy.record_index import RecordIndex
 
 MAX_FAILED_ITEMS = 50  # the maximum number of failed items that a status lists beside its shards
 MAX_PARENT_BYTES = 1_024 * 1_024  # bytes up to which items may fill a parent; etcd accepts 1.5 MiB, and users need room to edit

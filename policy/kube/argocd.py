@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 
-from apis.meta import Key, Manifest, text_at
+from copyhold.apis.meta import Key, Manifest, text_at
 
 TRACKING_ID = "argocd.argoproj.io/tracking-id"
 CASCADE_FINALIZER = "resources-finalizer.argocd.argoproj.io"

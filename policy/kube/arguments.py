@@ -1,6 +1,6 @@
 """Names an object on the command line of kubectl and of `copyhold`."""
 
-from apis.meta import Key
+from copyhold.apis.meta import Key
 
 
 def key_arguments(key: Key) -> list[str]:

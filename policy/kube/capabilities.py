@@ -4,7 +4,7 @@ from collections.abc import Collection
 from dataclasses import replace
 from typing import NamedTuple
 
-from apis.values import value_class
+from copyhold.apis.values import value_class
 
 
 class ServedKind(NamedTuple):

@@ -1,6 +1,6 @@
 """The objects that Copyhold never deletes, even if it created them, because the cluster or Copyhold itself needs them."""
 
-from apis.meta import GROUP, Key
+from copyhold.apis.meta import GROUP, Key
 
 IN_EVERY_NAMESPACE = frozenset(
     {

@@ -3,8 +3,8 @@
 from collections.abc import Mapping
 from typing import Any
 
-from apis.meta import Manifest
-from apis.problems import Invalid, Problem
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid, Problem
 
 LONGEST = 4096
 """The maximum number of characters in the message of a condition."""

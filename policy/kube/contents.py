@@ -2,8 +2,8 @@
 
 from enum import Enum
 
-from apis.meta import Key, Manifest, text_at
-from apis.record import Record
+from copyhold.apis.meta import Key, Manifest, text_at
+from copyhold.apis.record import Record
 
 _DECLARED_GROUPS = frozenset(
     {"", "apps", "autoscaling", "batch", "policy"}

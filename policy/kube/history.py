@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Mapping
 
-from apis.meta import Manifest, older
+from copyhold.apis.meta import Manifest, older
 
 _DOTTED_BUILT_IN = frozenset({"rbac.authorization.k8s.io", "networking.k8s.io", "apiextensions.k8s.io"})
 

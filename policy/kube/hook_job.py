@@ -1,7 +1,7 @@
 """Decides which installation and which ClusterRoleBinding belong to the chart's uninstall Job."""
 
-from apis.meta import Manifest
-from policy.kube.timestamps import parse_time
+from copyhold.apis.meta import Manifest
+from copyhold.policy.kube.timestamps import parse_time
 
 
 def is_left_over(job: Manifest, role: Manifest) -> bool:

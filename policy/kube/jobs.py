@@ -2,7 +2,7 @@
 
 from enum import StrEnum
 
-from apis.meta import Manifest
+from copyhold.apis.meta import Manifest
 
 JOB = "batch", "Job"
 

@@ -14,7 +14,7 @@ from functools import lru_cache
 from operator import eq, ge, gt, le, lt, ne
 from typing import Any
 
-from apis.values import value_class
+from copyhold.apis.values import value_class
 
 LONGEST = 2048
 """The maximum number of characters in a path."""

@@ -1,7 +1,7 @@
 """Writes a selector as a `metav1.LabelSelector`."""
 
-from apis.meta import Manifest
-from apis.selector import Selector
+from copyhold.apis.meta import Manifest
+from copyhold.apis.selector import Selector
 
 
 def label_selector(selector: Selector) -> Manifest:

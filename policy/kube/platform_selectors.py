@@ -1,6 +1,6 @@
 """Recognises the namespace exclusions that AKS and GKE add to every webhook. Removing them would only start a write loop."""
 
-from apis.meta import Manifest
+from copyhold.apis.meta import Manifest
 
 AKS_MANAGER = "admissionsenforcer"
 AKS_DISABLED = "admissions.enforcer/disabled"

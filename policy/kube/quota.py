@@ -1,8 +1,8 @@
 """Decides whether a new object fits into a ResourceQuota once the object that it replaces is deleted."""
 
-from apis.meta import Manifest, Ref, text_at
-from apis.problems import QuotaExceeded
-from policy.kube import quantity
+from copyhold.apis.meta import Manifest, Ref, text_at
+from copyhold.apis.problems import QuotaExceeded
+from copyhold.policy.kube import quantity
 
 _COUNTED = frozenset({"configmaps", "secrets", "pods", "services", "persistentvolumeclaims", "replicationcontrollers"})
 _BY_CLASS = ".storageclass.storage.k8s.io/"

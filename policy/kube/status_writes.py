@@ -4,7 +4,7 @@ from typing import NamedTuple
 
 import orjson
 
-from apis.meta import Manifest
+from copyhold.apis.meta import Manifest
 
 
 class Fingerprint(NamedTuple):

@@ -1,6 +1,6 @@
 """Recognises the objects that Velero has restored."""
 
-from apis.meta import MANAGED, Manifest
+from copyhold.apis.meta import MANAGED, Manifest
 
 RESTORE_LABEL = "velero.io/restore-name"
 """Velero sets it on every object that it creates or updates, except on a namespace."""

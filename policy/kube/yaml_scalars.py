@@ -4,7 +4,7 @@ import math
 import re
 from typing import Any
 
-from policy.kube.goscalars import float64
+from copyhold.policy.kube.goscalars import float64
 
 _WORDS: dict[str, bool | None] = {
     **dict.fromkeys(("y", "Y", "yes", "Yes", "YES", "true", "True", "TRUE", "on", "On", "ON"), True),

@@ -3,8 +3,8 @@
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import NamedTuple
 
-from apis.copyhold.resourcepermit import TemplateKind
-from apis.meta import Manifest
+from copyhold.apis.copyhold.resourcepermit import TemplateKind
+from copyhold.apis.meta import Manifest
 
 _SYSTEM = ("kube-", "copyhold-")
 

@@ -2,17 +2,17 @@
 
 from collections.abc import Iterator, Sequence
 
-from apis.intent import Deletion
-from apis.kind import Parent
-from apis.meta import CONFIRM_PRUNE, Key
-from apis.reasons import Reason
-from apis.record import Record
-from apis.values import value_class
-from policy.kube.contents import Stake, has_data, has_values, is_stateless, stake_of
-from policy.record_index import RecordIndex
-from policy.removal.confirmations import waiting_digest
-from policy.removal.containers import is_container
-from policy.removal.left_data import LeftObject, left_digest
+from copyhold.apis.intent import Deletion
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import CONFIRM_PRUNE, Key
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.contents import Stake, has_data, has_values, is_stateless, stake_of
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.removal.confirmations import waiting_digest
+from copyhold.policy.removal.containers import is_container
+from copyhold.policy.removal.left_data import LeftObject, left_digest
 
 _CAUSES = {
     Reason.PRUNE_BLOCKED: "These removals exceed the delete budget.",

@@ -5,10 +5,10 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import replace
 from typing import NamedTuple
 
-from apis.reasons import Reason
-from apis.record import SHARED, Record
-from apis.values import value_class
-from policy.overview.states import Standing, State, state_of
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED, Record
+from copyhold.apis.values import value_class
+from copyhold.policy.overview.states import Standing, State, state_of
 
 
 class Column(NamedTuple):

@@ -2,13 +2,13 @@
 
 from typing import Any
 
-from apis.kind import Parent
-from apis.meta import Manifest
-from policy.overview.states import State, parent_standing
-from policy.ssa.masking import is_secret
-from policy.ssa.ownership import summarize
-from policy.ssa.payload import LAST_APPLIED
-from policy.withheld import templates_see_secrets
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.policy.overview.states import State, parent_standing
+from copyhold.policy.ssa.masking import is_secret
+from copyhold.policy.ssa.ownership import summarize
+from copyhold.policy.ssa.payload import LAST_APPLIED
+from copyhold.policy.withheld import templates_see_secrets
 
 HIDDEN = "(hidden)"
 _PUBLIC = ("name", "namespace", "uid", "resourceVersion", "generation", "creationTimestamp", "deletionTimestamp", "finalizers")

@@ -4,11 +4,11 @@ from collections.abc import Collection
 from enum import StrEnum
 from typing import NamedTuple
 
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.reasons import Reason
-from policy.overview.states import State, parent_standing
-from policy.rollout.progress import Phase, Requests, WaitingFor
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.policy.overview.states import State, parent_standing
+from copyhold.policy.rollout.progress import Phase, Requests, WaitingFor
 
 
 class Name(StrEnum):

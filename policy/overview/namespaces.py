@@ -4,17 +4,17 @@ from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from apis.intent import ScopeKind
-from apis.kind import Parent
-from apis.meta import text_at
-from apis.problems import Problem
-from apis.reasons import Reason
-from apis.record import Record
-from policy.overview.names import Alarm, Name
-from policy.overview.states import State, parent_standing, state_of, unit_standings
-from policy.removal.containers import NAMESPACE
-from policy.rollout.progress import Phase, Progress
-from policy.tenancy import Tenancy, select, serves
+from copyhold.apis.intent import ScopeKind
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import text_at
+from copyhold.apis.problems import Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.policy.overview.names import Alarm, Name
+from copyhold.policy.overview.states import State, parent_standing, state_of, unit_standings
+from copyhold.policy.removal.containers import NAMESPACE
+from copyhold.policy.rollout.progress import Phase, Progress
+from copyhold.policy.tenancy import Tenancy, select, serves
 
 _OF_TARGET = {State.FAILED: Name.FAILED, State.WAITING: Name.WAITING, State.SKIPPED: Name.READY, State.APPLIED: Name.READY}
 

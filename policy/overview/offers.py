@@ -3,15 +3,15 @@
 from collections.abc import Callable, Mapping
 from typing import NamedTuple
 
-from apis.kind import Parent
-from apis.meta import PAUSE_ROLLOUT, RESUME_ROLLOUT
-from apis.problems import Blocked
-from apis.reasons import Reason
-from policy.agenda.requests import gets_answers, takes_requests
-from policy.rollout.progress import Progress
-from policy.rollout.steering import Action, is_current, pause, promote, resume, stored_progress
-from policy.ssa.fields import at
-from policy.ssa.payload import digest_of
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import PAUSE_ROLLOUT, RESUME_ROLLOUT
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.policy.agenda.requests import gets_answers, takes_requests
+from copyhold.policy.rollout.progress import Progress
+from copyhold.policy.rollout.steering import Action, is_current, pause, promote, resume, stored_progress
+from copyhold.policy.ssa.fields import at
+from copyhold.policy.ssa.payload import digest_of
 
 STEERING: Mapping[str, Callable[[Parent], Action]] = {"promote": promote, "pause": pause, "resume": resume}
 

@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from apis.intent import Engine, Group, Instance, Intent, KeyRef, ObjectRef, Query, Scope, ScopeKind
-from apis.meta import Manifest, text_at
-from apis.selector import Requirement, Selector
+from copyhold.apis.intent import Engine, Group, Instance, Intent, KeyRef, ObjectRef, Query, Scope, ScopeKind
+from copyhold.apis.meta import Manifest, text_at
+from copyhold.apis.selector import Requirement, Selector
 
 _SIGNS = {"In": "=", "NotIn": "!="}
 

@@ -3,10 +3,10 @@
 import re
 from typing import Any, NamedTuple
 
-from apis.kind import Parent
-from apis.meta import GROUP, Manifest
-from policy.overview.manifests import HIDDEN, hidden
-from policy.ssa.payload import LAST_APPLIED
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import GROUP, Manifest
+from copyhold.policy.overview.manifests import HIDDEN, hidden
+from copyhold.policy.ssa.payload import LAST_APPLIED
 
 _KIND = re.compile(r"""\bkind["']?\s*[:=]\s*["']?([^\s"',})]*)""")
 _SECRETS = ("Secret", "SecretList")

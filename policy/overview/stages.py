@@ -3,10 +3,10 @@
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
-from apis.intent import Rollout
-from policy.overview.states import State
-from policy.rollout.progress import Progress
-from policy.rollout.waves import Fleet, Units
+from copyhold.apis.intent import Rollout
+from copyhold.policy.overview.states import State
+from copyhold.policy.rollout.progress import Progress
+from copyhold.policy.rollout.waves import Fleet, Units
 
 
 class Wave(NamedTuple):

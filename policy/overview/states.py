@@ -3,12 +3,12 @@
 from enum import IntEnum
 from typing import NamedTuple
 
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.reasons import Reason
-from apis.record import Record
-from policy.kube.conditions import ready_of
-from policy.rollout.progress import Progress
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.rollout.progress import Progress
 
 
 class State(IntEnum):

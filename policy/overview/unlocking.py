@@ -2,13 +2,13 @@
 
 from collections.abc import Iterator, Mapping
 
-from apis.instance_keys import OUTPUT_FINALIZER
-from apis.kind import Parent
-from apis.meta import PARENT_PREFIX, PROTECTED, Key, Manifest
-from policy.kube.velero import restore_advice
-from policy.removal.cleanup import release_command
-from policy.ssa.origin import origins
-from policy.ssa.ownership import is_library, summarize
+from copyhold.apis.instance_keys import OUTPUT_FINALIZER
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import PARENT_PREFIX, PROTECTED, Key, Manifest
+from copyhold.policy.kube.velero import restore_advice
+from copyhold.policy.removal.cleanup import release_command
+from copyhold.policy.ssa.origin import origins
+from copyhold.policy.ssa.ownership import is_library, summarize
 
 
 def unlocking_options(key: Key, live: Manifest, parents: Mapping[str, Parent], *, has_all: bool) -> Iterator[str]:

@@ -3,14 +3,14 @@
 from dataclasses import replace
 from datetime import datetime
 
-from apis.kind import Parent
-from apis.meta import text_at
-from policy.kube.timestamps import parse_time
-from policy.permits.phases.extension import OVERLAP
-from policy.permits.succession import grants_access, in_one_chain
-from policy.plan.decision import Decision
-from policy.plan.ownership.peers import Proof
-from policy.plan.ownership.ranking import ParentOf
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import text_at
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.permits.phases.extension import OVERLAP
+from copyhold.policy.permits.succession import grants_access, in_one_chain
+from copyhold.policy.plan.decision import Decision
+from copyhold.policy.plan.ownership.peers import Proof
+from copyhold.policy.plan.ownership.ranking import ParentOf
 
 
 def ending_before(decision: Decision, permit: Parent, parent_of: ParentOf, now: datetime) -> list[Parent]:

@@ -7,9 +7,9 @@ such as a password or a timestamp, belongs to one request, and may be kept. Ever
 from collections.abc import Callable, Sequence
 from datetime import timedelta
 
-from apis.meta import Manifest, Ref
-from policy.kube.contents import grants_access
-from policy.kube.timestamps import format_time, parse_time
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.policy.kube.contents import grants_access
+from copyhold.policy.kube.timestamps import format_time, parse_time
 
 TIME_SHIFT = timedelta(weeks=57, seconds=61)
 """It changes the date and the minute that a template prints, but not the weekday on which it may decide."""

@@ -1,16 +1,16 @@
 """The rules of ownership that differ for a permit."""
 
-from apis.kind import Parent
-from apis.meta import Key
-from apis.reasons import Reason
-from apis.record import Record
-from policy.plan.decision import Decision, Item, Owner, Verb
-from policy.plan.hooks import PlanHooks
-from policy.plan.ownership.peers import Proof
-from policy.plan.ownership.provenance import is_managed, without_unproven
-from policy.plan.rules import delete
-from policy.ssa.ownership import Live
-from policy.upgrade.permits import is_interrupted_without_origin
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.policy.plan.decision import Decision, Item, Owner, Verb
+from copyhold.policy.plan.hooks import PlanHooks
+from copyhold.policy.plan.ownership.peers import Proof
+from copyhold.policy.plan.ownership.provenance import is_managed, without_unproven
+from copyhold.policy.plan.rules import delete
+from copyhold.policy.ssa.ownership import Live
+from copyhold.policy.upgrade.permits import is_interrupted_without_origin
 
 _OF_RIVAL = (
     "has created the object, and shares it only with its follow-ups, or, unless it is data,"

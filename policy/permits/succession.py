@@ -3,16 +3,16 @@
 from collections.abc import Callable, Iterable
 from datetime import datetime
 
-from apis.copyhold.duration import extended_seconds
-from apis.kind import Parent
-from apis.meta import Key, Manifest, Ref, text_at
-from policy.kube.canonical import canonical
-from policy.kube.contents import is_generated, is_stateless
-from policy.kube.timestamps import later, parse_time
-from policy.permits.phases.schedule import Action, due, time_limit
-from policy.permits.revocation.fail_safe import without_timer_references
-from policy.ssa.payload import Desired
-from policy.upgrade.follow_ups import are_linked_by_name
+from copyhold.apis.copyhold.duration import extended_seconds
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest, Ref, text_at
+from copyhold.policy.kube.canonical import canonical
+from copyhold.policy.kube.contents import is_generated, is_stateless
+from copyhold.policy.kube.timestamps import later, parse_time
+from copyhold.policy.permits.phases.schedule import Action, due, time_limit
+from copyhold.policy.permits.revocation.fail_safe import without_timer_references
+from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.upgrade.follow_ups import are_linked_by_name
 
 
 def grants_access(permit: Parent, now: datetime) -> bool:

@@ -1,7 +1,7 @@
 """The roles that a computed `roleRef` may name. The author lists them, because a tenant may control the input of a template."""
 
-from apis.kind import Parent
-from apis.meta import GROUP, text_at
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import GROUP, text_at
 
 BIND_ROLES = f"{GROUP}/bind-roles"
 """The annotation with the names, separated by commas."""

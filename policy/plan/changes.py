@@ -8,16 +8,16 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
-from apis.intent import Deletion, Pace
-from apis.meta import Key
-from apis.reasons import Reason
-from apis.record import PendingChange, Record
-from policy.health.rules import needs_check
-from policy.kube.contents import has_data
-from policy.plan.decide import PRUNES, Decision
-from policy.plan.order import Plan
-from policy.record_index import RecordIndex
-from policy.ssa.payload import Desired
+from copyhold.apis.intent import Deletion, Pace
+from copyhold.apis.meta import Key
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import PendingChange, Record
+from copyhold.policy.health.rules import needs_check
+from copyhold.policy.kube.contents import has_data
+from copyhold.policy.plan.decide import PRUNES, Decision
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.ssa.payload import Desired
 
 _HASHED = re.compile(r"(.+)-(?=[a-z]*\d)[a-z0-9]{8,}")
 """A name with a hash of the content, as kustomize generates it."""

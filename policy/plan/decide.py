@@ -8,16 +8,16 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import NamedTuple
 
-from apis.intent import Creation
-from apis.problems import Problem
-from apis.reasons import Reason
-from policy.plan.decision import PRUNES, WRITES, Decision, Item, Owner, Verb
-from policy.plan.hooks import hooks_of
-from policy.plan.messages.remedies import being_deleted
-from policy.plan.ownership.precedence import unless_locked
-from policy.plan.ownership.provenance import is_managed, restored_origin
-from policy.plan.ownership.relation import Relation, relation_of
-from policy.plan.rules import (
+from copyhold.apis.intent import Creation
+from copyhold.apis.problems import Problem
+from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.decision import PRUNES, WRITES, Decision, Item, Owner, Verb
+from copyhold.policy.plan.hooks import hooks_of
+from copyhold.policy.plan.messages.remedies import being_deleted
+from copyhold.policy.plan.ownership.precedence import unless_locked
+from copyhold.policy.plan.ownership.provenance import is_managed, restored_origin
+from copyhold.policy.plan.ownership.relation import Relation, relation_of
+from copyhold.policy.plan.rules import (
     adopt,
     create,
     delete,

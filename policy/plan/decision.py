@@ -3,18 +3,18 @@
 from dataclasses import field, replace
 from enum import StrEnum
 
-from apis.instance_keys import OUTPUT_FINALIZER
-from apis.meta import Key
-from apis.problems import Problem
-from apis.reasons import Reason
-from apis.record import Record
-from apis.traits import Traits, traits_of
-from apis.values import value_class
-from policy.plan.ownership.peers import Peer, Precedence, Proof
-from policy.ssa.origin import Origin
-from policy.ssa.ownership import Holding, Live, field_manager, is_library
-from policy.ssa.payload import Desired
-from policy.ssa.predecessor import Predecessor
+from copyhold.apis.instance_keys import OUTPUT_FINALIZER
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.traits import Traits, traits_of
+from copyhold.apis.values import value_class
+from copyhold.policy.plan.ownership.peers import Peer, Precedence, Proof
+from copyhold.policy.ssa.origin import Origin
+from copyhold.policy.ssa.ownership import Holding, Live, field_manager, is_library
+from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.ssa.predecessor import Predecessor
 
 
 class Verb(StrEnum):

@@ -1,7 +1,7 @@
 """Decides what the deletion of a parent means for its finalizer and its targets."""
 
-from apis.kind import Parent
-from apis.meta import Key
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
 
 ORPHANING = "orphan"
 """The finalizer that the API server adds for `kubectl delete --cascade=orphan`."""

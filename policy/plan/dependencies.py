@@ -3,16 +3,16 @@
 from collections.abc import Collection, Mapping, Sequence, Set
 from typing import Any
 
-from apis.advice import advised
-from apis.kind import Parent
-from apis.meta import Key
-from apis.parts import is_part, is_shared_with_spec, split_part
-from apis.problems import Blocked, Invalid
-from apis.reasons import Reason
-from apis.record import SHARED, Record
-from policy.record_index import RecordIndex
-from policy.ssa.payload import digest_of
-from policy.upgrade.parents import applied_spec
+from copyhold.apis.advice import advised
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.apis.parts import is_part, is_shared_with_spec, split_part
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED, Record
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.ssa.payload import digest_of
+from copyhold.policy.upgrade.parents import applied_spec
 
 Tolerated = frozenset[Key | str]
 """Failed targets, and units that cannot be rendered, for which the dependent parents did not wait."""

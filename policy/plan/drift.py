@@ -4,12 +4,12 @@ from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime
 from enum import StrEnum
 
-from apis.meta import Key
-from apis.problems import Problem
-from apis.reasons import Reason
-from apis.values import value_class
-from policy.plan.decision import Decision, Verb
-from policy.plan.messages.failures import counted, some
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.policy.plan.decision import Decision, Verb
+from copyhold.policy.plan.messages.failures import counted, some
 
 _NAMED = 10
 

@@ -6,11 +6,11 @@ from functools import cache
 from pkgutil import resolve_name
 from typing import NamedTuple
 
-from apis.kind import Parent
-from apis.meta import Key, Manifest
-from policy.plan.decision import Decision, Item, Owner
-from policy.plan.ownership.ranking import ParentOf
-from policy.plan.writing.apply_body import PreparedApply
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest
+from copyhold.policy.plan.decision import Decision, Item, Owner
+from copyhold.policy.plan.ownership.ranking import ParentOf
+from copyhold.policy.plan.writing.apply_body import PreparedApply
 
 
 class RecordPatch(NamedTuple):

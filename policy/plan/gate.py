@@ -2,9 +2,9 @@
 
 from datetime import datetime
 
-from apis.intent import Gate
-from apis.values import value_class
-from policy.kube.timestamps import parse_time
+from copyhold.apis.intent import Gate
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.timestamps import parse_time
 
 WAITING = frozenset({"", "Created", "Requested", "Pending", "Approved", "Failed", "Retrying"})
 """Phases in which access is not granted now but may be later."""

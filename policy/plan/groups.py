@@ -2,11 +2,11 @@
 
 from dataclasses import asdict
 
-from apis.intent import Group, GroupRef, Intent, Pace
-from apis.meta import text_at
-from apis.record import Record
-from policy.ssa.payload import digest_of
-from policy.upgrade.digests import digest_input
+from copyhold.apis.intent import Group, GroupRef, Intent, Pace
+from copyhold.apis.meta import text_at
+from copyhold.apis.record import Record
+from copyhold.policy.ssa.payload import digest_of
+from copyhold.policy.upgrade.digests import digest_input
 
 
 def group_refs(intent: Intent) -> list[GroupRef]:

@@ -3,18 +3,18 @@
 from functools import cache
 from pkgutil import resolve_name
 
-from apis.kind import Kind, Parent
-from apis.meta import Key, Manifest
-from apis.record import Record
-from policy.plan.decision import Decision, Owner
-from policy.plan.ownership.provenance import without_unproven
-from policy.plan.writing.apply_body import Draft
-from policy.ssa.field_sets import Fields
-from policy.ssa.ownership import Live
-from policy.ssa.payload import Desired
-from policy.ssa.transfer import Transfer
+from copyhold.apis.kind import Kind, Parent
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.record import Record
+from copyhold.policy.plan.decision import Decision, Owner
+from copyhold.policy.plan.ownership.provenance import without_unproven
+from copyhold.policy.plan.writing.apply_body import Draft
+from copyhold.policy.ssa.field_sets import Fields
+from copyhold.policy.ssa.ownership import Live
+from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.ssa.transfer import Transfer
 
-_HAND_OVER = "policy.capsule.plan_hooks:HandOverHooks"
+_HAND_OVER = "copyhold.policy.capsule.plan_hooks:HandOverHooks"
 
 
 class PlanHooks:

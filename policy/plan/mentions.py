@@ -3,9 +3,9 @@
 import re
 from enum import IntEnum
 
-from apis.intent import Group, Intent
-from apis.meta import Key, text_at
-from policy.tenancy import BY_NAMESPACE
+from copyhold.apis.intent import Group, Intent
+from copyhold.apis.meta import Key, text_at
+from copyhold.policy.tenancy import BY_NAMESPACE
 
 _EXPRESSIONS = re.compile(r"\{[{%#](?:.*[}%#]\}|.*)", re.DOTALL)  # from the first to the last, which may be unclosed
 _NAME = re.compile(r"""\bname["']?:[ \t]*["']?([\w.:-]*)(\{[{%])?""")

@@ -4,14 +4,14 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from apis.advice import advised
-from apis.meta import RBAC, Key, Manifest
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.record import SHARED
-from policy.plan.decide import PRUNES, Decision, Owner, Verb
-from policy.plan.ownership.selected_names import added_by_selection
-from policy.ssa.payload import Desired, digest_of, has_value_at, merge
+from copyhold.apis.advice import advised
+from copyhold.apis.meta import RBAC, Key, Manifest
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED
+from copyhold.policy.plan.decide import PRUNES, Decision, Owner, Verb
+from copyhold.policy.plan.ownership.selected_names import added_by_selection
+from copyhold.policy.ssa.payload import Desired, digest_of, has_value_at, merge
 
 # Kinds that others depend on are applied first. The order within a rank does not matter.
 RANKS: dict[tuple[str, str], int] = {

@@ -4,22 +4,22 @@ from collections.abc import Collection
 from dataclasses import replace
 from sys import intern
 
-from apis.advice import advised
-from apis.intent import NO_GROUP, Creation, Deletion, GroupRef, Policy, ScopeKind, WriteOptions
-from apis.meta import Manifest, Ref
-from apis.parts import item_key
-from apis.problems import Blocked, Invalid
-from apis.reasons import Reason
-from apis.values import value_class
-from policy.kube.contents import CRD, has_values, is_access, is_stateless
-from policy.plan.for_each.item_edits import recorded_digest
-from policy.ssa.fields import at, steps
-from policy.ssa.large_contents import are_base64, payload_digest
-from policy.ssa.lineage import NO_LINEAGE, Lineage
-from policy.ssa.masking import is_secret
-from policy.ssa.payload import PLAIN, Desired, normalise, nulls
-from policy.ssa.placeholders import required_placeholders, without_placeholders
-from policy.tenancy import BY_NAMESPACE, Unit
+from copyhold.apis.advice import advised
+from copyhold.apis.intent import NO_GROUP, Creation, Deletion, GroupRef, Policy, ScopeKind, WriteOptions
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.parts import item_key
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.contents import CRD, has_values, is_access, is_stateless
+from copyhold.policy.plan.for_each.item_edits import recorded_digest
+from copyhold.policy.ssa.fields import at, steps
+from copyhold.policy.ssa.large_contents import are_base64, payload_digest
+from copyhold.policy.ssa.lineage import NO_LINEAGE, Lineage
+from copyhold.policy.ssa.masking import is_secret
+from copyhold.policy.ssa.payload import PLAIN, Desired, normalise, nulls
+from copyhold.policy.ssa.placeholders import required_placeholders, without_placeholders
+from copyhold.policy.tenancy import BY_NAMESPACE, Unit
 
 NEEDED_VERBS = frozenset({"get", "patch", "delete"})
 

@@ -4,26 +4,26 @@ from dataclasses import replace
 from datetime import datetime
 from operator import attrgetter
 
-from apis.advice import advised, plain_text, prefixed, remedy_of
-from apis.intent import Creation
-from apis.problems import Conflict, Forbidden, Gone, Invalid, Problem, Rejected, Stale, TooLarge
-from apis.reasons import KEPT, Reason
-from apis.record import MESSAGE_LIMIT, SHARED, Record
-from policy.kube.conditions import cut
-from policy.kube.timestamps import format_time
-from policy.plan.decide import Decision, Item, Owner, Verb
-from policy.plan.messages.failures import some
-from policy.plan.messages.remedies import field_taken, left_behind
-from policy.plan.ownership.peers import Proof
-from policy.plan.ownership.precedence import locks, sharing_note
-from policy.plan.ownership.provenance import deleted_parents, is_managed
-from policy.plan.ownership.takeovers import takeover_note, was_taken
-from policy.plan.subjects import recorded_people
-from policy.plan.writing.apply_condition import uses_now
-from policy.plan.writing.comparison import OLD_KEYS, keeps_keys, yielding_fields
-from policy.plan.writing.conflicts import TRIED, conflict_basis
-from policy.ssa.ownership import Live
-from policy.ssa.payload import Desired
+from copyhold.apis.advice import advised, plain_text, prefixed, remedy_of
+from copyhold.apis.intent import Creation
+from copyhold.apis.problems import Conflict, Forbidden, Gone, Invalid, Problem, Rejected, Stale, TooLarge
+from copyhold.apis.reasons import KEPT, Reason
+from copyhold.apis.record import MESSAGE_LIMIT, SHARED, Record
+from copyhold.policy.kube.conditions import cut
+from copyhold.policy.kube.timestamps import format_time
+from copyhold.policy.plan.decide import Decision, Item, Owner, Verb
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.plan.messages.remedies import field_taken, left_behind
+from copyhold.policy.plan.ownership.peers import Proof
+from copyhold.policy.plan.ownership.precedence import locks, sharing_note
+from copyhold.policy.plan.ownership.provenance import deleted_parents, is_managed
+from copyhold.policy.plan.ownership.takeovers import takeover_note, was_taken
+from copyhold.policy.plan.subjects import recorded_people
+from copyhold.policy.plan.writing.apply_condition import uses_now
+from copyhold.policy.plan.writing.comparison import OLD_KEYS, keeps_keys, yielding_fields
+from copyhold.policy.plan.writing.conflicts import TRIED, conflict_basis
+from copyhold.policy.ssa.ownership import Live
+from copyhold.policy.ssa.payload import Desired
 
 OTHER_CLIENTS = "fields of other clients may be the cause: correct them in the live object, or correct the target"
 DELETED_NAMESPACE = "if the namespace has been deleted, the caller needs get on namespaces to see that"

@@ -2,19 +2,19 @@
 
 from dataclasses import replace
 
-from apis.intent import Deletion
-from apis.reasons import Reason
-from policy.kube.cluster_objects import belongs_to_cluster
-from policy.plan.decision import Decision, Item, Owner, Verb
-from policy.plan.messages.remedies import NOT_SHARED, NOT_TAKEN, being_deleted, edited, foreign, left_behind, of_tenant
-from policy.plan.ownership.precedence import evicts
-from policy.plan.ownership.provenance import deleted_parents, is_managed, restored_origin, was_created
-from policy.plan.ownership.relocking import accepting_annotations
-from policy.plan.writing.comparison import OLD_KEYS, compare, metadata_differs
-from policy.plan.writing.conflicts import repeated_conflict
-from policy.ssa.origin import LOCAL_TITLE
-from policy.ssa.ownership import Live
-from policy.ssa.payload import Desired
+from copyhold.apis.intent import Deletion
+from copyhold.apis.reasons import Reason
+from copyhold.policy.kube.cluster_objects import belongs_to_cluster
+from copyhold.policy.plan.decision import Decision, Item, Owner, Verb
+from copyhold.policy.plan.messages.remedies import NOT_SHARED, NOT_TAKEN, being_deleted, edited, foreign, left_behind, of_tenant
+from copyhold.policy.plan.ownership.precedence import evicts
+from copyhold.policy.plan.ownership.provenance import deleted_parents, is_managed, restored_origin, was_created
+from copyhold.policy.plan.ownership.relocking import accepting_annotations
+from copyhold.policy.plan.writing.comparison import OLD_KEYS, compare, metadata_differs
+from copyhold.policy.plan.writing.conflicts import repeated_conflict
+from copyhold.policy.ssa.origin import LOCAL_TITLE
+from copyhold.policy.ssa.ownership import Live
+from copyhold.policy.ssa.payload import Desired
 
 REPLICATED = "a Capsule replication has applied the object: take it over with `copyhold import capsule --hand-over`, or delete it"
 TAKING = "the object keeps its UID, and counts as created from now on"

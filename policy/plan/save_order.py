@@ -4,12 +4,12 @@ A crash can end a save after any of its shards. If a crash left a change without
 number, and its target would be pruned although the replacement had failed.
 """
 
-from apis.meta import Key
-from apis.record import Record
-from policy.inventory.shards import Shard, encode
-from policy.inventory.values import Records
-from policy.inventory.writes import StoredInventory, WritePlan
-from policy.plan.changes import withdrawal
+from copyhold.apis.meta import Key
+from copyhold.apis.record import Record
+from copyhold.policy.inventory.shards import Shard, encode
+from copyhold.policy.inventory.values import Records
+from copyhold.policy.inventory.writes import StoredInventory, WritePlan
+from copyhold.policy.plan.changes import withdrawal
 
 ShardWrite = tuple[Shard, Records]
 

@@ -5,18 +5,18 @@ from math import inf
 from sys import intern
 from typing import NamedTuple
 
-from apis.intent import Deletion
-from apis.meta import Key, Manifest, text_at
-from apis.record import Record
-from apis.values import value_class
-from policy.kube.contents import is_binding
-from policy.plan.decision import Decision, Owner
-from policy.plan.for_each.items import may_replace
-from policy.plan.writing.write_options import has_merged
-from policy.ssa.entries import below, entries_of, pinned
-from policy.ssa.merge_lists import Member, own_entries
-from policy.ssa.ownership import MANAGER_PREFIX, entry_of, extract, observe
-from policy.ssa.payload import Desired, digest_of
+from copyhold.apis.intent import Deletion
+from copyhold.apis.meta import Key, Manifest, text_at
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.contents import is_binding
+from copyhold.policy.plan.decision import Decision, Owner
+from copyhold.policy.plan.for_each.items import may_replace
+from copyhold.policy.plan.writing.write_options import has_merged
+from copyhold.policy.ssa.entries import below, entries_of, pinned
+from copyhold.policy.ssa.merge_lists import Member, own_entries
+from copyhold.policy.ssa.ownership import MANAGER_PREFIX, entry_of, extract, observe
+from copyhold.policy.ssa.payload import Desired, digest_of
 
 _WORKLOADS = {"User": "system:serviceaccount:", "Group": "system:serviceaccounts"}
 """The prefixes of the users and groups that stand for ServiceAccounts."""

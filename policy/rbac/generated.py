@@ -4,12 +4,12 @@ import re
 from datetime import timedelta
 from typing import Any
 
-from apis.copyhold import globalresourcepermittemplate, resourcepermittemplate
-from apis.intent import Family
-from apis.kind import EVERY, Kind, Parent, parents
-from apis.meta import GENERATED, GROUP, Key, Manifest
-from policy.ssa.payload import digest_of
-from policy.tenancy import labels_of
+from copyhold.apis.copyhold import globalresourcepermittemplate, resourcepermittemplate
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import EVERY, Kind, Parent, parents
+from copyhold.apis.meta import GENERATED, GROUP, Key, Manifest
+from copyhold.policy.ssa.payload import digest_of
+from copyhold.policy.tenancy import labels_of
 
 TEMPLATES = (resourcepermittemplate.KIND, globalresourcepermittemplate.KIND)
 """The kinds that have roles, and no targets of their own."""

@@ -10,18 +10,18 @@ from enum import StrEnum
 from itertools import product
 from typing import Any, NamedTuple
 
-from apis.intent import Creation, Deletion, Family, Group, Identity, Policy, Query
-from apis.kind import find
-from apis.meta import ACCOUNTS_NAMESPACE, GROUP, RBAC, TENANT_LABEL, Manifest, split_api_version, text_at
-from apis.record import Record
-from apis.values import value_class
-from policy.kube.jobs import JOB
-from policy.kube.lists import is_list
-from policy.plan.bind_roles import BIND_ROLES
-from policy.plan.messages.failures import some
-from policy.rbac.permissions import BINDINGS, PRUNING, ROLES, WRITE, GroupKind, Permission
-from policy.rbac.placeholders import UNKNOWN, is_fixed, placeholder
-from policy.tenancy import fixed_names
+from copyhold.apis.intent import Creation, Deletion, Family, Group, Identity, Policy, Query
+from copyhold.apis.kind import find
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE, GROUP, RBAC, TENANT_LABEL, Manifest, split_api_version, text_at
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.jobs import JOB
+from copyhold.policy.kube.lists import is_list
+from copyhold.policy.plan.bind_roles import BIND_ROLES
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.rbac.permissions import BINDINGS, PRUNING, ROLES, WRITE, GroupKind, Permission
+from copyhold.policy.rbac.placeholders import UNKNOWN, is_fixed, placeholder
+from copyhold.policy.tenancy import fixed_names
 
 EVERYWHERE = ("",)
 """The namespaces of a parent that can reach any namespace."""

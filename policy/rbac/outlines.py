@@ -2,16 +2,16 @@
 
 from dataclasses import replace
 
-from apis.copyhold.globalresourcepermittemplate import GlobalResourcePermitTemplateSpec
-from apis.copyhold.labels import to_selector
-from apis.copyhold.resourcepermittemplate import ResourcePermitTemplateSpec
-from apis.intent import Group, Identity, Intent
-from apis.meta import Manifest
-from apis.record import Record
-from policy.plan.messages.failures import some
-from policy.rbac.needs import EVERYWHERE, Outline
-from policy.rbac.placeholders import placeholder
-from policy.tenancy import BY_NAMESPACE, SYSTEM_PREFIX, Tenancy, fixed_names
+from copyhold.apis.copyhold.globalresourcepermittemplate import GlobalResourcePermitTemplateSpec
+from copyhold.apis.copyhold.labels import to_selector
+from copyhold.apis.copyhold.resourcepermittemplate import ResourcePermitTemplateSpec
+from copyhold.apis.intent import Group, Identity, Intent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.record import Record
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.rbac.needs import EVERYWHERE, Outline
+from copyhold.policy.rbac.placeholders import placeholder
+from copyhold.policy.tenancy import BY_NAMESPACE, SYSTEM_PREFIX, Tenancy, fixed_names
 
 
 def of_parent(intent: Intent, world: Tenancy, records: tuple[Record, ...]) -> tuple[Outline, list[str]]:

@@ -1,11 +1,11 @@
 """Chooses a ServiceAccount for a parent or permit template that names none. The default ServiceAccounts never get a role."""
 
-from apis.intent import Family
-from apis.kind import Parent
-from apis.meta import Manifest, text_at
-from apis.problems import Blocked
-from apis.reasons import Reason
-from policy.account import account_field
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest, text_at
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.policy.account import account_field
 
 RUNNER = "copyhold-runner"
 """The only ServiceAccount of a team's namespace that the controller may impersonate by default."""

@@ -4,8 +4,8 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from itertools import product
 from typing import NamedTuple
 
-from apis.intent import Identity
-from apis.meta import GROUP, RBAC, Manifest, text_at
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import GROUP, RBAC, Manifest, text_at
 
 READ = ("get", "list")
 WRITE = ("get", "create", "patch", "delete")

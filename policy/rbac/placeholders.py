@@ -8,7 +8,7 @@ from collections.abc import Callable
 from typing import Any
 from zlib import crc32
 
-from apis.intent import Engine
+from copyhold.apis.intent import Engine
 
 UNKNOWN = "\ue000"
 """The first character of each placeholder. Alone, it means any value. It is a private-use character that YAML accepts."""

@@ -6,14 +6,14 @@ That of a permit template leaves out roles and bindings, which the controller ma
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 
-from apis.intent import Identity
-from apis.meta import GROUP, Key, Manifest, text_at
-from apis.record import Record
-from policy.plan.changes import withdrawal
-from policy.plan.messages.failures import some
-from policy.rbac.generated import FINALIZER, PRUNE, split_name
-from policy.rbac.permissions import Permission, annotated, binding, by_namespace, rbac_object, rules
-from policy.ssa.payload import digest_of
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import GROUP, Key, Manifest, text_at
+from copyhold.apis.record import Record
+from copyhold.policy.plan.changes import withdrawal
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.rbac.generated import FINALIZER, PRUNE, split_name
+from copyhold.policy.rbac.permissions import Permission, annotated, binding, by_namespace, rbac_object, rules
+from copyhold.policy.ssa.payload import digest_of
 
 PRUNE_ROLE = f"{GROUP}/prune-role"
 """The annotation in which the binding of a Role names its current prune role."""

@@ -10,13 +10,13 @@ It has the scope of its parent: the cluster, or the parent's namespace. A tenant
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
 
-from apis.intent import Identity
-from apis.kind import Parent
-from apis.meta import GROUP, RBAC, Key, Manifest, Ref, text_at
-from policy.rbac.generated import GRANT, PRUNE, WATCH, WATCH_SOURCES, parent_of_role, role_name, split_name, with_digest
-from policy.rbac.permissions import Permission, annotated, binding, by_namespace, rbac_object, rules
-from policy.rbac.prune_roles import PRUNE_ROLE, is_prune_role
-from policy.tenancy import terminating
+from copyhold.apis.intent import Identity
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import GROUP, RBAC, Key, Manifest, Ref, text_at
+from copyhold.policy.rbac.generated import GRANT, PRUNE, WATCH, WATCH_SOURCES, parent_of_role, role_name, split_name, with_digest
+from copyhold.policy.rbac.permissions import Permission, annotated, binding, by_namespace, rbac_object, rules
+from copyhold.policy.rbac.prune_roles import PRUNE_ROLE, is_prune_role
+from copyhold.policy.tenancy import terminating
 
 ROLE_LIST = f"{GROUP}/roles"
 """The annotation of a root binding with the other objects of the output, as `NAMESPACE/SUFFIX` and separated by commas."""

@@ -8,10 +8,10 @@
 
 from collections.abc import Collection, Iterable, Iterator
 
-from apis.intent import Identity
-from apis.meta import Manifest
-from policy.rbac.generated import WATCH, WATCH_SOURCES, with_digest
-from policy.rbac.permissions import READ, WATCH_LABEL, WATCHED, Permission, binding, by_namespace, rbac_object, rules
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import Manifest
+from copyhold.policy.rbac.generated import WATCH, WATCH_SOURCES, with_digest
+from copyhold.policy.rbac.permissions import READ, WATCH_LABEL, WATCHED, Permission, binding, by_namespace, rbac_object, rules
 
 SECRETS = ("", "secrets")
 

@@ -1,13 +1,13 @@
 """Which parents lock an object, and which ServiceAccount lets a tenant unlock it."""
 
-from apis.copyhold.tenantresource import KIND as LOCAL
-from apis.intent import Identity
-from apis.kind import EVERY, Parent, parents
-from apis.meta import ACCOUNT_PREFIX, PROTECTED, TARGET_PREFIX, Manifest, Ref, text_at
-from apis.values import value_class
-from policy.account import account_of
-from policy.ssa.origin import is_ended_permit
-from policy.ssa.ownership import Live, observe
+from copyhold.apis.copyhold.tenantresource import KIND as LOCAL
+from copyhold.apis.intent import Identity
+from copyhold.apis.kind import EVERY, Parent, parents
+from copyhold.apis.meta import ACCOUNT_PREFIX, PROTECTED, TARGET_PREFIX, Manifest, Ref, text_at
+from copyhold.apis.values import value_class
+from copyhold.policy.account import account_of
+from copyhold.policy.ssa.origin import is_ended_permit
+from copyhold.policy.ssa.ownership import Live, observe
 
 
 @value_class

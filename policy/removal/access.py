@@ -6,20 +6,20 @@ from datetime import datetime
 from functools import cached_property
 from typing import NamedTuple
 
-from apis.intent import Deletion
-from apis.meta import Key, text_at
-from apis.reasons import Reason
-from apis.record import Record
-from apis.values import value_class
-from policy.kube.timestamps import parse_time
-from policy.plan.changes import withdrawal
-from policy.plan.decision import Decision
-from policy.plan.deletion import orphans_all
-from policy.plan.messages.failures import some
-from policy.plan.subjects import Person, Replacements, Subjects, granted, names_in
-from policy.removal.evidence import InventoryView
-from policy.removal.handover import SHORT_WAIT
-from policy.removal.spec_groups import SpecGroups
+from copyhold.apis.intent import Deletion
+from copyhold.apis.meta import Key, text_at
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.plan.changes import withdrawal
+from copyhold.policy.plan.decision import Decision
+from copyhold.policy.plan.deletion import orphans_all
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.plan.subjects import Person, Replacements, Subjects, granted, names_in
+from copyhold.policy.removal.evidence import InventoryView
+from copyhold.policy.removal.handover import SHORT_WAIT
+from copyhold.policy.removal.spec_groups import SpecGroups
 
 MAX_PEOPLE = 20
 """How many people a message names for one cause."""

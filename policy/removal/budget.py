@@ -5,24 +5,24 @@ from dataclasses import field, replace
 from datetime import datetime
 from functools import partial
 
-from apis.advice import advised
-from apis.kind import Parent
-from apis.meta import CONFIRM_PRUNE, Key
-from apis.reasons import Reason
-from apis.record import Record
-from apis.seen import RemovalDigest
-from apis.values import value_class
-from policy.kube.contents import has_data, is_stateless
-from policy.plan.changes import is_harmless, is_withdrawn_by_team, with_record
-from policy.plan.decide import Decision, Verb
-from policy.plan.messages.failures import some
-from policy.plan.order import Plan, held_back, in_apply_order
-from policy.plan.records import settle
-from policy.plan.subjects import revokes_people
-from policy.record_index import RecordIndex, indexed
-from policy.removal.confirmations import confirm, confirm_command, how_to_confirm, is_confirmed
-from policy.removal.spec_groups import SpecGroups
-from policy.ssa.payload import digest_of
+from copyhold.apis.advice import advised
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import CONFIRM_PRUNE, Key
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.seen import RemovalDigest
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.contents import has_data, is_stateless
+from copyhold.policy.plan.changes import is_harmless, is_withdrawn_by_team, with_record
+from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.plan.order import Plan, held_back, in_apply_order
+from copyhold.policy.plan.records import settle
+from copyhold.policy.plan.subjects import revokes_people
+from copyhold.policy.record_index import RecordIndex, indexed
+from copyhold.policy.removal.confirmations import confirm, confirm_command, how_to_confirm, is_confirmed
+from copyhold.policy.removal.spec_groups import SpecGroups
+from copyhold.policy.ssa.payload import digest_of
 
 WINDOW = 3600.0  # seconds
 SHARE = 0.5

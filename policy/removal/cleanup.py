@@ -4,18 +4,18 @@ from collections.abc import Collection, Sequence
 from enum import StrEnum
 from shlex import join
 
-from apis.kind import EVERY, parents
-from apis.meta import Key, Manifest, Ref
-from policy.kube.arguments import key_arguments
-from policy.kube.cluster_objects import belongs_to_cluster
-from policy.kube.contents import has_values, is_stateless
-from policy.plan.messages.failures import counted
-from policy.plan.ownership.restore import VELERO_LABEL, was_restored
-from policy.plan.ownership.takeovers import has_older_values
-from policy.removal.containers import is_container
-from policy.ssa.ownership import Live, observe
-from policy.ssa.permit_marks import permit_marks
-from policy.ssa.retention import Retention
+from copyhold.apis.kind import EVERY, parents
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.policy.kube.arguments import key_arguments
+from copyhold.policy.kube.cluster_objects import belongs_to_cluster
+from copyhold.policy.kube.contents import has_values, is_stateless
+from copyhold.policy.plan.messages.failures import counted
+from copyhold.policy.plan.ownership.restore import VELERO_LABEL, was_restored
+from copyhold.policy.plan.ownership.takeovers import has_older_values
+from copyhold.policy.removal.containers import is_container
+from copyhold.policy.ssa.ownership import Live, observe
+from copyhold.policy.ssa.permit_marks import permit_marks
+from copyhold.policy.ssa.retention import Retention
 
 NOTE_BYTES = 1024
 """The API server's limit for the note of an Event."""

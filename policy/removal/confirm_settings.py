@@ -4,11 +4,11 @@ from dataclasses import dataclass
 from datetime import datetime
 from functools import cached_property
 
-from apis.kind import Parent
-from apis.record import Record
-from policy.kube.contents import has_data
-from policy.removal.expiry import has_ended
-from policy.removal.spec_groups import SpecGroups
+from copyhold.apis.kind import Parent
+from copyhold.apis.record import Record
+from copyhold.policy.kube.contents import has_data
+from copyhold.policy.removal.expiry import has_ended
+from copyhold.policy.removal.spec_groups import SpecGroups
 
 _OWN_GROUP = "its group has policy.confirmDeletion"
 _DATA = "it may contain data, and was not applied with policy.disposable"

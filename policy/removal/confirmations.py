@@ -3,16 +3,16 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from apis.kind import Parent
-from apis.meta import CONFIRM_PRUNE, Key
-from apis.reasons import Reason
-from apis.record import PendingChange, Record
-from apis.seen import RemovalDigest
-from policy.kube.contents import is_stateless
-from policy.plan.changes import withdrawal
-from policy.plan.messages.failures import counted, some, target_causes
-from policy.record_index import RecordIndex
-from policy.ssa.payload import digest_of
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import CONFIRM_PRUNE, Key
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import PendingChange, Record
+from copyhold.apis.seen import RemovalDigest
+from copyhold.policy.kube.contents import is_stateless
+from copyhold.policy.plan.changes import withdrawal
+from copyhold.policy.plan.messages.failures import counted, some, target_causes
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.ssa.payload import digest_of
 
 _CHECKS = (Reason.PRUNE_BLOCKED, Reason.REPLACEMENT_PENDING, Reason.CONFIRMATION_PENDING)
 """The checks that a removal passes, in order. A confirmation of one also covers those before it."""

@@ -4,17 +4,17 @@ from collections.abc import Container
 from enum import Enum, auto
 from typing import NamedTuple
 
-from apis.intent import Deletion, ScopeKind
-from apis.kind import Parent
-from apis.meta import MANAGED, ORPHANED, PARENT_PREFIX, Key, Manifest, text_at
-from apis.reasons import Reason
-from apis.record import Record
-from policy.kube.contents import CRD, STORAGE_KINDS, has_data, has_values, is_stateless
-from policy.plan.decision import PRUNES, Decision, Verb
-from policy.plan.deletion import orphans_all
-from policy.ssa.origin import left_origin
-from policy.ssa.ownership import is_library, observe
-from policy.tenancy import labels_of
+from copyhold.apis.intent import Deletion, ScopeKind
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import MANAGED, ORPHANED, PARENT_PREFIX, Key, Manifest, text_at
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.policy.kube.contents import CRD, STORAGE_KINDS, has_data, has_values, is_stateless
+from copyhold.policy.plan.decision import PRUNES, Decision, Verb
+from copyhold.policy.plan.deletion import orphans_all
+from copyhold.policy.ssa.origin import left_origin
+from copyhold.policy.ssa.ownership import is_library, observe
+from copyhold.policy.tenancy import labels_of
 
 NAMESPACE = ("", "Namespace")
 

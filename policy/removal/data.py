@@ -3,20 +3,20 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
-from apis.intent import ScopeKind
-from apis.kind import Parent
-from apis.meta import text_at
-from apis.reasons import Reason
-from apis.record import SHARED, Record
-from policy.kube.contents import has_data
-from policy.plan.changes import with_record
-from policy.plan.decision import Decision, Item, Verb
-from policy.plan.messages.failures import some
-from policy.plan.ownership.takeovers import has_older_values, was_taken
-from policy.removal.confirmations import is_confirmed
-from policy.removal.containers import Content, Stay, is_container
-from policy.removal.evidence import Evidence
-from policy.removal.orphans import await_user, wait_or_orphan
+from copyhold.apis.intent import ScopeKind
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import text_at
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED, Record
+from copyhold.policy.kube.contents import has_data
+from copyhold.policy.plan.changes import with_record
+from copyhold.policy.plan.decision import Decision, Item, Verb
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.plan.ownership.takeovers import has_older_values, was_taken
+from copyhold.policy.removal.confirmations import is_confirmed
+from copyhold.policy.removal.containers import Content, Stay, is_container
+from copyhold.policy.removal.evidence import Evidence
+from copyhold.policy.removal.orphans import await_user, wait_or_orphan
 
 
 def await_confirmation(removal: Decision, record: Record, evidence: Evidence) -> Decision:

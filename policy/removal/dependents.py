@@ -3,17 +3,17 @@
 from collections.abc import Mapping, Set
 from dataclasses import replace
 
-from apis.intent import Deletion
-from apis.meta import Key, Manifest, split_api_version
-from apis.reasons import Reason
-from apis.record import Record
-from policy.kube.contents import has_data
-from policy.plan.decision import Decision, Verb
-from policy.plan.messages.failures import some
-from policy.plan.order import Plan
-from policy.removal.containers import why_own_stays
-from policy.removal.evidence import Evidence, References
-from policy.removal.orphans import wait_or_orphan
+from copyhold.apis.intent import Deletion
+from copyhold.apis.meta import Key, Manifest, split_api_version
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.policy.kube.contents import has_data
+from copyhold.policy.plan.decision import Decision, Verb
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.removal.containers import why_own_stays
+from copyhold.policy.removal.evidence import Evidence, References
+from copyhold.policy.removal.orphans import wait_or_orphan
 
 Owners = Mapping[Key, Set[Key]]
 """The targets that the owner references of each target name."""

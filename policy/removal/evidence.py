@@ -6,18 +6,18 @@ from datetime import datetime
 from functools import cached_property
 from typing import NamedTuple
 
-from apis.kind import Parent
-from apis.meta import Key
-from apis.record import PendingChange, Record
-from apis.values import value_class
-from policy.plan.decision import Decision, Owner
-from policy.plan.subjects import Person, Replacements
-from policy.platforms import Preset
-from policy.record_index import RecordIndex
-from policy.removal.confirm_settings import ConfirmSettings
-from policy.removal.containers import Content
-from policy.removal.reserved import Reservations
-from policy.tenancy import Tenancy
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.apis.record import PendingChange, Record
+from copyhold.apis.values import value_class
+from copyhold.policy.plan.decision import Decision, Owner
+from copyhold.policy.plan.subjects import Person, Replacements
+from copyhold.policy.platforms import Preset
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.removal.confirm_settings import ConfirmSettings
+from copyhold.policy.removal.containers import Content
+from copyhold.policy.removal.reserved import Reservations
+from copyhold.policy.tenancy import Tenancy
 
 
 @value_class

@@ -5,13 +5,13 @@ from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime
 
-from apis.intent import Deletion, Group, Policy
-from apis.meta import Key
-from apis.problems import Invalid
-from apis.record import Record
-from policy.kube.contents import grants_access, has_data
-from policy.kube.timestamps import parse_time
-from policy.plan.placement import check_document
+from copyhold.apis.intent import Deletion, Group, Policy
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Invalid
+from copyhold.apis.record import Record
+from copyhold.policy.kube.contents import grants_access, has_data
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.plan.placement import check_document
 
 
 def has_ended(policy: Policy, now: datetime) -> bool:

@@ -9,13 +9,13 @@ from enum import Enum, auto
 from itertools import takewhile
 from typing import NamedTuple
 
-from apis.reasons import Reason
-from apis.record import Record
-from apis.traits import Traits
-from policy.plan.decision import PRUNES, Decision
-from policy.plan.order import Plan
-from policy.removal import data, dependents, handover, orphans, timing
-from policy.removal.evidence import Evidence
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.traits import Traits
+from copyhold.policy.plan.decision import PRUNES, Decision
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.removal import data, dependents, handover, orphans, timing
+from copyhold.policy.removal.evidence import Evidence
 
 
 class Read(Enum):

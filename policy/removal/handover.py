@@ -3,15 +3,15 @@
 from dataclasses import replace
 from math import inf
 
-from apis.reasons import Reason
-from apis.record import PendingChange, Record
-from policy.kube.contents import grants_access, has_data, has_values
-from policy.kube.timestamps import format_time, parse_time
-from policy.plan.changes import with_change, withdrawal
-from policy.plan.decide import Decision, Verb, decide
-from policy.removal.confirmations import is_confirmed
-from policy.removal.evidence import Claim, Evidence
-from policy.removal.orphans import left_behind, unconfirmed, without_waiting
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import PendingChange, Record
+from copyhold.policy.kube.contents import grants_access, has_data, has_values
+from copyhold.policy.kube.timestamps import format_time, parse_time
+from copyhold.policy.plan.changes import with_change, withdrawal
+from copyhold.policy.plan.decide import Decision, Verb, decide
+from copyhold.policy.removal.confirmations import is_confirmed
+from copyhold.policy.removal.evidence import Claim, Evidence
+from copyhold.policy.removal.orphans import left_behind, unconfirmed, without_waiting
 
 SHORT_WAIT = 30.0
 LONG_WAIT = 300.0

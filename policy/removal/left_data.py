@@ -2,14 +2,14 @@
 
 from collections.abc import Iterable, Sequence
 
-from apis.copyhold import globaltenantresource, tenantresource
-from apis.kind import Parent
-from apis.meta import Key, Manifest, Ref
-from apis.values import value_class
-from policy.removal.containers import is_container, why_unrecorded_stays
-from policy.ssa.origin import left_origin
-from policy.ssa.ownership import observe
-from policy.ssa.payload import digest_of
+from copyhold.apis.copyhold import globaltenantresource, tenantresource
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.values import value_class
+from copyhold.policy.removal.containers import is_container, why_unrecorded_stays
+from copyhold.policy.ssa.origin import left_origin
+from copyhold.policy.ssa.ownership import observe
+from copyhold.policy.ssa.payload import digest_of
 
 _KINDS = {kind.kind: kind for kind in (globaltenantresource.KIND, tenantresource.KIND)}
 

@@ -1,11 +1,11 @@
 """Matches a change to `deletion: Orphan` to the records. That writes no target, so it works even for a blocked parent."""
 
-from apis.intent import Deletion
-from apis.kind import Parent
-from apis.meta import text_at
-from policy.plan.mentions import Mention
-from policy.ssa.fields import at
-from policy.ssa.payload import digest_of
+from copyhold.apis.intent import Deletion
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import text_at
+from copyhold.policy.plan.mentions import Mention
+from copyhold.policy.ssa.fields import at
+from copyhold.policy.ssa.payload import digest_of
 
 KEPT_AFTER_ERROR = "it is kept, because it may belong to a group with deletion: Orphan ({cause}): correct that"
 """The message if the spec is invalid, or if a group with Orphan fails to render and may contain the binding."""

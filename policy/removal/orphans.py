@@ -2,15 +2,15 @@
 
 from dataclasses import replace
 
-from apis.reasons import Reason
-from apis.record import Record
-from policy.kube.contents import grants_access, has_data
-from policy.plan.changes import with_record
-from policy.plan.decision import Decision, Verb
-from policy.plan.deletion import orphans_all
-from policy.plan.ownership.precedence import release_if_locked
-from policy.removal.confirmations import confirm_command
-from policy.removal.evidence import Evidence
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.policy.kube.contents import grants_access, has_data
+from copyhold.policy.plan.changes import with_record
+from copyhold.policy.plan.decision import Decision, Verb
+from copyhold.policy.plan.deletion import orphans_all
+from copyhold.policy.plan.ownership.precedence import release_if_locked
+from copyhold.policy.removal.confirmations import confirm_command
+from copyhold.policy.removal.evidence import Evidence
 
 
 def follow_cascade(removal: Decision, record: Record, evidence: Evidence) -> Decision:

@@ -3,16 +3,16 @@
 from dataclasses import dataclass
 from functools import cached_property
 
-from apis.intent import Intent, ScopeKind
-from apis.kind import Parent
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.record import Record
-from policy.plan.mentions import Mention, Mentions
-from policy.plan.producers.recorded import producers_of
-from policy.platforms import NO_PRESET, Preset
-from policy.removal.confirmations import is_confirmed
-from policy.tenancy import Tenancy, exact_names, matches
+from copyhold.apis.intent import Intent, ScopeKind
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.policy.plan.mentions import Mention, Mentions
+from copyhold.policy.plan.producers.recorded import producers_of
+from copyhold.policy.platforms import NO_PRESET, Preset
+from copyhold.policy.removal.confirmations import is_confirmed
+from copyhold.policy.tenancy import Tenancy, exact_names, matches
 
 
 @dataclass(frozen=True)

@@ -4,11 +4,11 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cache, cached_property
 
-from apis.intent import Group
-from apis.kind import Parent
-from apis.problems import Invalid
-from apis.record import Record
-from policy.plan.mentions import Mention, Mentions, may_name_subject
+from copyhold.apis.intent import Group
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Invalid
+from copyhold.apis.record import Record
+from copyhold.policy.plan.mentions import Mention, Mentions, may_name_subject
 
 
 @dataclass(frozen=True)

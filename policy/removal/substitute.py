@@ -1,7 +1,7 @@
 """Says which targets of a deleted parent the controller deletes with its own permissions, if the ServiceAccount may not."""
 
-from policy.kube.contents import has_data, has_values, is_binding
-from policy.plan.decision import Decision, Owner, Verb
+from copyhold.policy.kube.contents import has_data, has_values, is_binding
+from copyhold.policy.plan.decision import Decision, Owner, Verb
 
 
 def controller_may_delete(decision: Decision, owner: Owner) -> bool:

@@ -2,18 +2,18 @@
 
 from datetime import datetime, timedelta
 
-from apis.reasons import Reason
-from apis.record import SHARED, PendingChange, Record
-from policy.kube.contents import grants_access, has_data
-from policy.kube.timestamps import format_time, parse_time
-from policy.plan.changes import with_change, withdrawal
-from policy.plan.decision import Decision
-from policy.plan.for_each.items import may_replace
-from policy.plan.messages.failures import some
-from policy.removal.confirmations import is_confirmed
-from policy.removal.evidence import Evidence
-from policy.removal.expiry import has_ended
-from policy.tenancy import terminating
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED, PendingChange, Record
+from copyhold.policy.kube.contents import grants_access, has_data
+from copyhold.policy.kube.timestamps import format_time, parse_time
+from copyhold.policy.plan.changes import with_change, withdrawal
+from copyhold.policy.plan.decision import Decision
+from copyhold.policy.plan.for_each.items import may_replace
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.removal.confirmations import is_confirmed
+from copyhold.policy.removal.evidence import Evidence
+from copyhold.policy.removal.expiry import has_ended
+from copyhold.policy.tenancy import terminating
 
 SOURCE_WAIT = timedelta(minutes=2)
 

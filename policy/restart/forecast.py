@@ -3,11 +3,11 @@
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from apis.intent import Pace
-from apis.meta import Manifest, Ref
-from policy.plan.messages.failures import counted, some
-from policy.restart.workloads import SELECTOR, command, is_labelled, runs_pods
-from policy.ssa.payload import Desired
+from copyhold.apis.intent import Pace
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.policy.plan.messages.failures import counted, some
+from copyhold.policy.restart.workloads import SELECTOR, command, is_labelled, runs_pods
+from copyhold.policy.ssa.payload import Desired
 
 
 class Use(NamedTuple):

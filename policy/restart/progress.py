@@ -5,15 +5,15 @@ from dataclasses import replace
 from enum import StrEnum
 from typing import NamedTuple
 
-from apis.advice import advised, remedy_of, with_remedy
-from apis.meta import Key, Manifest, Ref
-from apis.reasons import Reason
-from apis.record import Record
-from policy.health.rules import Health, judge
-from policy.plan.messages.failures import some
-from policy.plan.records import failed
-from policy.restart.workloads import never_rolls, tests_data, title, why_held
-from policy.ssa.payload import Desired, digest_of
+from copyhold.apis.advice import advised, remedy_of, with_remedy
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.policy.health.rules import Health, judge
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.plan.records import failed
+from copyhold.policy.restart.workloads import never_rolls, tests_data, title, why_held
+from copyhold.policy.ssa.payload import Desired, digest_of
 
 _REPORTED = (Reason.PROGRESSING, Reason.UNHEALTHY, Reason.RESTART_PENDING)
 

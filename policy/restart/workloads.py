@@ -3,9 +3,9 @@
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from apis.meta import RESTART, RESTART_PREFIX, Key, Manifest, older, text_at
-from policy.ssa.fields import at
-from policy.ssa.payload import digest_of
+from copyhold.apis.meta import RESTART, RESTART_PREFIX, Key, Manifest, older, text_at
+from copyhold.policy.ssa.fields import at
+from copyhold.policy.ssa.payload import digest_of
 
 KINDS = ("DaemonSet", "Deployment", "StatefulSet")
 """The kinds of `apps/v1` that are restarted."""

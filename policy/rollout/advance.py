@@ -9,12 +9,12 @@ from dataclasses import field, replace
 from datetime import datetime, timedelta
 from enum import IntEnum
 
-from apis.intent import Rollout
-from apis.record import SHARED
-from apis.values import value_class
-from policy.rollout.progress import EVERY_STAGE, Phase, Progress, Requests, WaitingFor
-from policy.rollout.sections import Backlog, Position, Summary, UnitHealth
-from policy.rollout.waves import Fleet, Units
+from copyhold.apis.intent import Rollout
+from copyhold.apis.record import SHARED
+from copyhold.apis.values import value_class
+from copyhold.policy.rollout.progress import EVERY_STAGE, Phase, Progress, Requests, WaitingFor
+from copyhold.policy.rollout.sections import Backlog, Position, Summary, UnitHealth
+from copyhold.policy.rollout.waves import Fleet, Units
 
 SETTLE = 15.0
 """Seconds after an apply for which a wave waits for a new status. Many controllers write none if nothing has changed."""

@@ -7,11 +7,11 @@ During a rollout, `Record.baseline` has the digest of that payload. A pruned tar
 from collections.abc import Iterable, Mapping, Set
 from dataclasses import replace
 
-from apis.intent import Pace
-from apis.meta import Key
-from apis.record import SHARED, Record
-from policy.record_index import RecordIndex
-from policy.ssa.payload import digest_of
+from copyhold.apis.intent import Pace
+from copyhold.apis.meta import Key
+from copyhold.apis.record import SHARED, Record
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.ssa.payload import digest_of
 
 UNKNOWN = "-"
 """The baseline of a target that was recorded, but had no payload from the waves. Nothing returns to it."""

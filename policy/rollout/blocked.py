@@ -3,10 +3,10 @@
 from dataclasses import replace
 from datetime import datetime, timedelta
 
-from apis.record import SHARED
-from apis.values import value_class
-from policy.rollout.progress import Phase, Progress, Requests
-from policy.rollout.waves import Fleet, Units
+from copyhold.apis.record import SHARED
+from copyhold.apis.values import value_class
+from copyhold.policy.rollout.progress import Phase, Progress, Requests
+from copyhold.policy.rollout.waves import Fleet, Units
 
 MIN_INTERVAL = 30.0
 """Seconds between two waves. A dependency that is unready for a moment must not hurry a change past the health checks."""

@@ -7,23 +7,23 @@ from functools import cache, lru_cache
 from itertools import chain
 from typing import NamedTuple
 
-from apis.intent import Engine, Group, Intent, Pace, Policy, Rollout
-from apis.meta import Key
-from apis.reasons import Reason
-from apis.record import SHARED, Record
-from policy.health.rules import needs_check
-from policy.plan.decide import Decision
-from policy.plan.groups import CurrentGroups, group_refs
-from policy.plan.order import Plan
-from policy.record_index import RecordIndex
-from policy.rollout.baseline import ABSENT, all_revert, has_changed, is_revert, newcomers
-from policy.rollout.halt import SAMPLE, WITHDRAWN, Failure, Halt, HaltingTargets, Rendered, Target, halt_of
-from policy.rollout.progress import Phase, Progress
-from policy.rollout.revision import Revision
-from policy.rollout.targets import affects_wave, is_change, is_pruned, is_withdrawn_in_waves, marked_for_wave
-from policy.rollout.waves import Fleet
-from policy.ssa.payload import digest_of
-from policy.upgrade.digests import digest_input
+from copyhold.apis.intent import Engine, Group, Intent, Pace, Policy, Rollout
+from copyhold.apis.meta import Key
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED, Record
+from copyhold.policy.health.rules import needs_check
+from copyhold.policy.plan.decide import Decision
+from copyhold.policy.plan.groups import CurrentGroups, group_refs
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.rollout.baseline import ABSENT, all_revert, has_changed, is_revert, newcomers
+from copyhold.policy.rollout.halt import SAMPLE, WITHDRAWN, Failure, Halt, HaltingTargets, Rendered, Target, halt_of
+from copyhold.policy.rollout.progress import Phase, Progress
+from copyhold.policy.rollout.revision import Revision
+from copyhold.policy.rollout.targets import affects_wave, is_change, is_pruned, is_withdrawn_in_waves, marked_for_wave
+from copyhold.policy.rollout.waves import Fleet
+from copyhold.policy.ssa.payload import digest_of
+from copyhold.policy.upgrade.digests import digest_input
 
 
 class SurveyedBatch(NamedTuple):

@@ -8,8 +8,8 @@ from collections.abc import Container, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
-from apis.meta import Manifest
-from apis.values import value_class
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
 
 SAMPLE = 20
 """The maximum number of digests or names in each list of a halt."""

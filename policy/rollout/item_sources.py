@@ -3,8 +3,8 @@
 from collections import defaultdict
 from collections.abc import Collection, Iterable
 
-from policy.rollout.items import MAX_DIGESTS, short_digest
-from policy.rollout.sections import Items
+from copyhold.policy.rollout.items import MAX_DIGESTS, short_digest
+from copyhold.policy.rollout.sections import Items
 
 
 class ItemSources:

@@ -8,13 +8,13 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable, Set
 from itertools import chain, islice, zip_longest
 
-from apis.meta import Key
-from apis.parts import is_part, is_several, is_shared_with_spec, split_part
-from apis.parts import part as part_name
-from apis.record import SHARED, Record
-from policy.plan.for_each.item_edits import ItemDigest, ItemDigests, by_part, is_outdated
-from policy.plan.for_each.part_index import PartIndex
-from policy.ssa.payload import Desired, digest_of
+from copyhold.apis.meta import Key
+from copyhold.apis.parts import is_part, is_several, is_shared_with_spec, split_part
+from copyhold.apis.parts import part as part_name
+from copyhold.apis.record import SHARED, Record
+from copyhold.policy.plan.for_each.item_edits import ItemDigest, ItemDigests, by_part, is_outdated
+from copyhold.policy.plan.for_each.part_index import PartIndex
+from copyhold.policy.ssa.payload import Desired, digest_of
 
 MAX_DIGESTS = 2000
 """The length of each list in the status."""

@@ -2,15 +2,15 @@
 
 from collections.abc import Iterator
 
-from apis.kind import Parent
-from apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT, RESUME_ROLLOUT
-from apis.reasons import Reason
-from apis.seen import MISSING_TARGET
-from policy.plan.messages.failures import counted, some
-from policy.record_index import RecordIndex
-from policy.rollout.advance import SETTLE
-from policy.rollout.progress import Phase, Progress, Requests, WaitingFor
-from policy.rollout.steering import command
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT, RESUME_ROLLOUT
+from copyhold.apis.reasons import Reason
+from copyhold.apis.seen import MISSING_TARGET
+from copyhold.policy.plan.messages.failures import counted, some
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.rollout.advance import SETTLE
+from copyhold.policy.rollout.progress import Phase, Progress, Requests, WaitingFor
+from copyhold.policy.rollout.steering import command
 
 MAX_NAMES = 10
 """The maximum number of targets that a message names."""

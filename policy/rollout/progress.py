@@ -4,10 +4,10 @@ from collections.abc import Mapping
 from dataclasses import field
 from enum import StrEnum
 
-from apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT, RESUME_ROLLOUT, Manifest
-from apis.values import value_class
-from policy.rollout.halt import Halt
-from policy.rollout.sections import (
+from copyhold.apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT, RESUME_ROLLOUT, Manifest
+from copyhold.apis.values import value_class
+from copyhold.policy.rollout.halt import Halt
+from copyhold.policy.rollout.sections import (
     Backlog,
     Digests,
     HandledRequests,
@@ -19,9 +19,9 @@ from policy.rollout.sections import (
     read_section,
     stored_section,
 )
-from policy.rollout.waves import Units
-from policy.ssa.payload import digest_of
-from policy.upgrade.rollouts import current_rollout
+from copyhold.policy.rollout.waves import Units
+from copyhold.policy.ssa.payload import digest_of
+from copyhold.policy.upgrade.rollouts import current_rollout
 
 LONGEST_TOKEN = 64
 """The status stores a longer value of an annotation as a digest."""

@@ -2,13 +2,13 @@
 
 from dataclasses import replace
 
-from apis.values import value_class
-from policy.rollout.advance import may_start, next_wave, with_summary, without_departed_units
-from policy.rollout.halt import Rendered
-from policy.rollout.progress import EVERY_STAGE, Phase, Progress, Requests, WaitingFor
-from policy.rollout.sections import Position
-from policy.rollout.waves import Fleet, Units
-from policy.upgrade.rollouts import is_fixed_without_halt
+from copyhold.apis.values import value_class
+from copyhold.policy.rollout.advance import may_start, next_wave, with_summary, without_departed_units
+from copyhold.policy.rollout.halt import Rendered
+from copyhold.policy.rollout.progress import EVERY_STAGE, Phase, Progress, Requests, WaitingFor
+from copyhold.policy.rollout.sections import Position
+from copyhold.policy.rollout.waves import Fleet, Units
+from copyhold.policy.upgrade.rollouts import is_fixed_without_halt
 
 MAX_RESTARTS = 2
 """The number of consecutive restarts that sources may cause. A later version then waits until an overdue wave is applied."""

@@ -7,10 +7,10 @@ from typing import Any
 
 from pydantic.alias_generators import to_camel
 
-from apis.meta import Manifest
-from apis.values import value_class
-from policy.kube.timestamps import parse_time
-from policy.rollout.waves import Units
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.rollout.waves import Units
 
 
 @value_class

@@ -3,15 +3,15 @@
 from collections.abc import Mapping
 from dataclasses import field
 
-from apis.intent import ScopeKind
-from apis.kind import Parent
-from apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT, RESUME_ROLLOUT
-from apis.problems import Blocked
-from apis.reasons import Reason
-from apis.values import value_class
-from policy.kube.conditions import ready_of
-from policy.plan.messages.failures import counted, some
-from policy.rollout.progress import Phase, Progress, Requests, WaitingFor
+from copyhold.apis.intent import ScopeKind
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT, RESUME_ROLLOUT
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.plan.messages.failures import counted, some
+from copyhold.policy.rollout.progress import Phase, Progress, Requests, WaitingFor
 
 _NOT_BLOCKING = (Reason.FAILED, Reason.UNHEALTHY, Reason.ROLLOUT_HALTED)
 _UNOBSERVED = "the controller has not observed the latest change: check that it runs, and run this command again"

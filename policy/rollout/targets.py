@@ -4,23 +4,23 @@ from collections.abc import Callable, Container, Iterable, Set
 from dataclasses import replace
 from typing import NamedTuple
 
-from apis.intent import Deletion, Pace
-from apis.meta import Key
-from apis.reasons import Reason
-from apis.record import SHARED, PendingChange, Record
-from apis.seen import MISSING_TARGET
-from apis.values import value_class
-from policy.kube.contents import grants_access
-from policy.plan.changes import is_replaced, withdrawal
-from policy.plan.decide import PRUNES, Decision, Owner, Verb
-from policy.plan.for_each.item_edits import ItemDigest, is_item_secret
-from policy.plan.groups import CurrentGroups
-from policy.plan.records import first_record, with_current_producer
-from policy.record_index import RecordIndex
-from policy.rollout.advance import Unready
-from policy.rollout.progress import Progress
-from policy.ssa.ownership import Live
-from policy.ssa.payload import Desired
+from copyhold.apis.intent import Deletion, Pace
+from copyhold.apis.meta import Key
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED, PendingChange, Record
+from copyhold.apis.seen import MISSING_TARGET
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.contents import grants_access
+from copyhold.policy.plan.changes import is_replaced, withdrawal
+from copyhold.policy.plan.decide import PRUNES, Decision, Owner, Verb
+from copyhold.policy.plan.for_each.item_edits import ItemDigest, is_item_secret
+from copyhold.policy.plan.groups import CurrentGroups
+from copyhold.policy.plan.records import first_record, with_current_producer
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.rollout.advance import Unready
+from copyhold.policy.rollout.progress import Progress
+from copyhold.policy.ssa.ownership import Live
+from copyhold.policy.ssa.payload import Desired
 
 _PRUNED = frozenset({Reason.ABSENT, Reason.REPLACED, Reason.TERMINATING, Reason.DELETING})
 

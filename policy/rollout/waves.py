@@ -3,8 +3,8 @@
 from collections.abc import Collection, Iterator, Mapping
 from math import ceil
 
-from apis.intent import Rollout, Stage
-from apis.values import value_class
+from copyhold.apis.intent import Rollout, Stage
+from copyhold.apis.values import value_class
 
 Units = frozenset[str]
 

@@ -3,10 +3,10 @@
 import re
 from collections.abc import Iterable, Iterator
 
-from apis.intent import Group, Intent, Pace
-from apis.meta import Key, Manifest
-from policy.plan.messages.failures import some
-from policy.plan.order import Plan
+from copyhold.apis.intent import Group, Intent, Pace
+from copyhold.apis.meta import Key, Manifest
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.plan.order import Plan
 
 WORKLOADS = ("DaemonSet", "Deployment", "ReplicaSet", "StatefulSet")
 

@@ -3,9 +3,9 @@
 from collections.abc import Container, Iterator, Mapping
 from typing import Any
 
-from apis.meta import Manifest
-from policy.ssa.ownership import entry_of, extract
-from policy.ssa.payload import Desired, digest_of
+from copyhold.apis.meta import Manifest
+from copyhold.policy.ssa.ownership import entry_of, extract
+from copyhold.policy.ssa.payload import Desired, digest_of
 
 
 def differences(first: Any, second: Any, path: str = "") -> Iterator[str]:

@@ -8,9 +8,9 @@ from collections.abc import Iterator
 from functools import reduce
 from typing import Any
 
-from apis.meta import Manifest
-from policy.ssa.entries import Entries, entries_of, part_of, with_disowned
-from policy.ssa.ownership import DATA_FIELDS, MANAGER_PREFIX, entry_of
+from copyhold.apis.meta import Manifest
+from copyhold.policy.ssa.entries import Entries, entries_of, part_of, with_disowned
+from copyhold.policy.ssa.ownership import DATA_FIELDS, MANAGER_PREFIX, entry_of
 
 
 def data_fields(manifest: Manifest) -> tuple[str, ...]:

@@ -7,12 +7,12 @@ from collections.abc import Iterable, Sequence
 from functools import reduce
 from typing import Any
 
-from apis.meta import ACCOUNT_PREFIX, MANAGED, PARENT_PREFIX, Manifest
-from policy.kube import velero
-from policy.kube.deep_json import decode_json
-from policy.kube.timestamps import parse_time
-from policy.ssa.ownership import MANAGER_PREFIX, Live, entry_of, field_manager, pointer
-from policy.ssa.payload import LABEL_MARKS, is_mark
+from copyhold.apis.meta import ACCOUNT_PREFIX, MANAGED, PARENT_PREFIX, Manifest
+from copyhold.policy.kube import velero
+from copyhold.policy.kube.deep_json import decode_json
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.ssa.ownership import MANAGER_PREFIX, Live, entry_of, field_manager, pointer
+from copyhold.policy.ssa.payload import LABEL_MARKS, is_mark
 
 Entries = list[Manifest]
 Keys = Sequence[str]

@@ -3,9 +3,9 @@
 from collections.abc import Iterable, Iterator
 from fnmatch import fnmatchcase
 
-from apis.meta import Manifest
-from policy.kube.deep_json import decode_json
-from policy.ssa.fields import step
+from copyhold.apis.meta import Manifest
+from copyhold.policy.kube.deep_json import decode_json
+from copyhold.policy.ssa.fields import step
 
 Field = tuple[str, ...]
 """A member of a field set, such as `("f:spec", "f:strategy")`. A map or a list entry can be a member beside its own fields."""

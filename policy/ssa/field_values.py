@@ -4,10 +4,10 @@ from collections.abc import Iterable
 from functools import reduce
 from typing import Any
 
-from apis.meta import Manifest
-from policy.ssa.entries import part_of
-from policy.ssa.field_sets import Field
-from policy.ssa.ownership import pointer
+from copyhold.apis.meta import Manifest
+from copyhold.policy.ssa.entries import part_of
+from copyhold.policy.ssa.field_sets import Field
+from copyhold.policy.ssa.ownership import pointer
 
 MISSING: Any = object()
 """The value of a field that an object lacks. A custom resource can store null."""

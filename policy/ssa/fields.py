@@ -9,8 +9,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from apis.meta import Manifest
-from policy.kube.deep_json import decode_json
+from copyhold.apis.meta import Manifest
+from copyhold.policy.kube.deep_json import decode_json
 
 _PART = re.compile(r"\[([\"'])(.+?)\1\]|\[([^\]]+)\]|((?:\\.|[^.\[\\])+)")
 _ESCAPED = re.compile(r"\\(.)")

@@ -2,14 +2,14 @@
 
 from collections.abc import Collection
 
-from apis.meta import PARENT_PREFIX, Manifest, text_at
-from policy.ssa.entries import Entries, entries_of, is_own, own_entry, unknown_entry
-from policy.ssa.field_sets import Fields, fields_of, is_content, named, within
-from policy.ssa.merge_lists import merged_paths
-from policy.ssa.ownership import Holding, field_manager, pending_owners_in, summarize
-from policy.ssa.payload import Desired
-from policy.ssa.transfer import Transfer, inherited, rendered
-from policy.ssa.writers import fixed_fields, is_parent, without_marks
+from copyhold.apis.meta import PARENT_PREFIX, Manifest, text_at
+from copyhold.policy.ssa.entries import Entries, entries_of, is_own, own_entry, unknown_entry
+from copyhold.policy.ssa.field_sets import Fields, fields_of, is_content, named, within
+from copyhold.policy.ssa.merge_lists import merged_paths
+from copyhold.policy.ssa.ownership import Holding, field_manager, pending_owners_in, summarize
+from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.ssa.transfer import Transfer, inherited, rendered
+from copyhold.policy.ssa.writers import fixed_fields, is_parent, without_marks
 
 
 def from_parents(found: Manifest, desired: Desired, holders: Collection[str]) -> Transfer:

@@ -6,10 +6,10 @@ merged list are matched by key, and those of an atomic list by position. A new e
 
 from typing import Any
 
-from apis.meta import Manifest
-from policy.kube.deep_json import decode_json
-from policy.ssa.ownership import extract_at
-from policy.ssa.paths import FieldPath
+from copyhold.apis.meta import Manifest
+from copyhold.policy.kube.deep_json import decode_json
+from copyhold.policy.ssa.ownership import extract_at
+from copyhold.policy.ssa.paths import FieldPath
 
 Step = str | int | None
 

@@ -8,9 +8,9 @@ import re
 from functools import lru_cache
 from typing import Any
 
-from apis.meta import Manifest
-from policy.kube.deep_json import encode_json
-from policy.ssa.payload import DIGEST_SIZE, digest_of
+from copyhold.apis.meta import Manifest
+from copyhold.policy.kube.deep_json import encode_json
+from copyhold.policy.ssa.payload import DIGEST_SIZE, digest_of
 
 LARGE = 2_048
 """The characters from which a content is worth remembering."""

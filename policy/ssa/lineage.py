@@ -5,8 +5,8 @@ from functools import lru_cache
 from hashlib import blake2b
 from typing import NamedTuple
 
-from apis.meta import Key
-from policy.upgrade.annotations import may_omit_lineage
+from copyhold.apis.meta import Key
+from copyhold.policy.upgrade.annotations import may_omit_lineage
 
 MAX_INHERITED = 200
 """How many ancestors of its sources a target keeps."""

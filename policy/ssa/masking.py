@@ -12,9 +12,9 @@ from functools import partial
 from hashlib import sha256
 from typing import Any
 
-from apis.meta import Manifest, Ref
-from policy.kube.canonical import canonical
-from policy.ssa.payload import LAST_APPLIED
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.policy.kube.canonical import canonical
+from copyhold.policy.ssa.payload import LAST_APPLIED
 
 
 def mask_targets(targets: Sequence[Manifest], key: bytes = b"") -> list[Manifest]:

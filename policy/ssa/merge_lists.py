@@ -14,12 +14,12 @@ from typing import Any
 
 import orjson
 
-from apis.meta import LISTS_PREFIX, Manifest
-from apis.values import value_class
-from policy.ssa.entries import below, entries_of, entries_patch, field_set, is_own, with_owned, with_unowned_keys_kept
-from policy.ssa.fields import at
-from policy.ssa.ownership import MANAGER_PREFIX, pointer
-from policy.ssa.payload import digest_of
+from copyhold.apis.meta import LISTS_PREFIX, Manifest
+from copyhold.apis.values import value_class
+from copyhold.policy.ssa.entries import below, entries_of, entries_patch, field_set, is_own, with_owned, with_unowned_keys_kept
+from copyhold.policy.ssa.fields import at
+from copyhold.policy.ssa.ownership import MANAGER_PREFIX, pointer
+from copyhold.policy.ssa.payload import digest_of
 
 Lists = Mapping[str, list[Any]]
 """Lists, or the digests of their entries, by path."""

@@ -15,7 +15,7 @@ label, because `kubectl rollout undo` brings back the annotations of an ended pe
 
 from collections.abc import Iterable, Iterator
 
-from apis.meta import (
+from copyhold.apis.meta import (
     ACCOUNT_PREFIX,
     GROUP,
     MANAGED,
@@ -26,8 +26,8 @@ from apis.meta import (
     Key,
     Manifest,
 )
-from apis.values import value_class
-from policy.upgrade.annotations import has_field_list, unnamed_permits, untitled_origins
+from copyhold.apis.values import value_class
+from copyhold.policy.upgrade.annotations import has_field_list, unnamed_permits, untitled_origins
 
 PERMIT_TITLE = "ResourcePermit/"
 PERMIT_MANAGER = f"{GROUP}/resourcepermit/"

@@ -2,9 +2,9 @@
 
 from collections.abc import Callable
 
-from apis.instance_keys import INSTANCE_KEYS, OUTPUT_FINALIZER, STRICT
-from apis.intent import Protection
-from apis.meta import (
+from copyhold.apis.instance_keys import INSTANCE_KEYS, OUTPUT_FINALIZER, STRICT
+from copyhold.apis.intent import Protection
+from copyhold.apis.meta import (
     LEFT_BEHIND,
     MANAGED,
     ORIGIN_PREFIX,
@@ -16,9 +16,9 @@ from apis.meta import (
     Manifest,
     text_at,
 )
-from apis.values import value_class
-from policy.kube.velero import EXCLUDE_LABEL
-from policy.ssa.entries import (
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.velero import EXCLUDE_LABEL
+from copyhold.policy.ssa.entries import (
     entries_of,
     entries_patch,
     is_own,
@@ -28,11 +28,11 @@ from policy.ssa.entries import (
     with_entries,
     with_ownership,
 )
-from policy.ssa.field_sets import LABELS, Field, as_tree, fields_of
-from policy.ssa.origin import LEFT, PERMIT_MANAGER, PERMIT_TITLE, origin_value, origins, protection_in
-from policy.ssa.ownership import Holding, field_manager, may_exist, observe, pointer, without_finalizer, without_owner
-from policy.ssa.payload import digest_of, is_mark
-from policy.ssa.writers import guarding_fields, is_permit, without_marks
+from copyhold.policy.ssa.field_sets import LABELS, Field, as_tree, fields_of
+from copyhold.policy.ssa.origin import LEFT, PERMIT_MANAGER, PERMIT_TITLE, origin_value, origins, protection_in
+from copyhold.policy.ssa.ownership import Holding, field_manager, may_exist, observe, pointer, without_finalizer, without_owner
+from copyhold.policy.ssa.payload import digest_of, is_mark
+from copyhold.policy.ssa.writers import guarding_fields, is_permit, without_marks
 
 
 def orphan_patch(manifest: Manifest, manager: str, *, exists: Callable[[str], bool]) -> list[Manifest]:

@@ -4,14 +4,14 @@ from collections.abc import Collection, Iterator
 from functools import reduce
 from typing import Any
 
-from apis.meta import ORPHANED, Manifest
-from policy.ssa.entries import entries_of, is_own, own_entry, part_of, with_entries, with_owned
-from policy.ssa.field_sets import Field, as_tree, fields_of, is_content, key_of, with_ancestors
-from policy.ssa.hand_over import before_release
-from policy.ssa.ownership import Holding, entry_of, extract, paths
-from policy.ssa.simulate import simulate_apply
-from policy.ssa.transfer import rendered
-from policy.ssa.writers import without_marks
+from copyhold.apis.meta import ORPHANED, Manifest
+from copyhold.policy.ssa.entries import entries_of, is_own, own_entry, part_of, with_entries, with_owned
+from copyhold.policy.ssa.field_sets import Field, as_tree, fields_of, is_content, key_of, with_ancestors
+from copyhold.policy.ssa.hand_over import before_release
+from copyhold.policy.ssa.ownership import Holding, entry_of, extract, paths
+from copyhold.policy.ssa.simulate import simulate_apply
+from copyhold.policy.ssa.transfer import rendered
+from copyhold.policy.ssa.writers import without_marks
 
 _TYPE = (("f:apiVersion",), ("f:kind",))
 

@@ -2,16 +2,16 @@
 
 from collections.abc import Collection
 
-from apis.meta import Manifest
-from policy.ssa.entries import entries_of, is_own, own_entry, unknown_entry
-from policy.ssa.field_sets import Field, Fields, containers_of, fields_of, named, with_ancestors, within
-from policy.ssa.field_values import value_at
-from policy.ssa.merge_lists import merged_paths
-from policy.ssa.ownership import MANAGER_PREFIX, entry_of, field_manager
-from policy.ssa.payload import Desired, digest_of
-from policy.ssa.take_over import TakeOver
-from policy.ssa.transfer import Transfer, inherited, rendered
-from policy.ssa.writers import REPLICAS, is_parent, is_permit, without_marks
+from copyhold.apis.meta import Manifest
+from copyhold.policy.ssa.entries import entries_of, is_own, own_entry, unknown_entry
+from copyhold.policy.ssa.field_sets import Field, Fields, containers_of, fields_of, named, with_ancestors, within
+from copyhold.policy.ssa.field_values import value_at
+from copyhold.policy.ssa.merge_lists import merged_paths
+from copyhold.policy.ssa.ownership import MANAGER_PREFIX, entry_of, field_manager
+from copyhold.policy.ssa.payload import Desired, digest_of
+from copyhold.policy.ssa.take_over import TakeOver
+from copyhold.policy.ssa.transfer import Transfer, inherited, rendered
+from copyhold.policy.ssa.writers import REPLICAS, is_parent, is_permit, without_marks
 
 MAX_EXCLUSIVE = 100
 """The fields in one record. A tenant may choose the number of keys in a source, and must not fill the inventory with them."""

@@ -10,9 +10,9 @@ from dataclasses import field, replace
 from functools import cache
 from typing import Any
 
-from apis.instance_keys import STRICT
-from apis.kind import EVERY, find, parents
-from apis.meta import (
+from copyhold.apis.instance_keys import STRICT
+from copyhold.apis.kind import EVERY, find, parents
+from copyhold.apis.meta import (
     GROUP,
     LINEAGE_PREFIX,
     LISTS_PREFIX,
@@ -27,22 +27,22 @@ from apis.meta import (
     Manifest,
     split_api_version,
 )
-from apis.values import value_class
-from policy.kube.deep_json import decode_json
-from policy.ssa.field_sets import Fields, fields_of, key_of
-from policy.ssa.fields import at
-from policy.ssa.lineage import fingerprint
-from policy.ssa.origin import (
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.deep_json import decode_json
+from copyhold.policy.ssa.field_sets import Fields, fields_of, key_of
+from copyhold.policy.ssa.fields import at
+from copyhold.policy.ssa.lineage import fingerprint
+from copyhold.policy.ssa.origin import (
     Origin,
     display_title,
     forgeable_annotations,
     origins,
     protection_in,
 )
-from policy.ssa.payload import KEEP, digest_of, is_mark
-from policy.ssa.retention import Retention, retention_of
-from policy.ssa.writers import Writer, applied_by_parents, clients, writers_of
-from policy.upgrade.annotations import earlier_permits
+from copyhold.policy.ssa.payload import KEEP, digest_of, is_mark
+from copyhold.policy.ssa.retention import Retention, retention_of
+from copyhold.policy.ssa.writers import Writer, applied_by_parents, clients, writers_of
+from copyhold.policy.upgrade.annotations import earlier_permits
 
 MANAGER_PREFIX = f"{GROUP}/"
 

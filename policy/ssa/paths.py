@@ -7,9 +7,9 @@
 import re
 from collections.abc import Sequence
 
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.values import value_class
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
 
 _STEP = re.compile(r"""\.?(?P<name>[^.\[\]"'\s]+)|\[(?P<index>\*|\d+)\]|\[(?P<quote>["'])(?P<key>.+?)(?P=quote)\]""")
 

@@ -9,9 +9,9 @@ from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
 from typing import Any
 
-from apis import parts
-from apis.intent import NO_GROUP, Creation, Deletion, GroupRef, Policy, WriteOptions
-from apis.meta import (
+from copyhold.apis import parts
+from copyhold.apis.intent import NO_GROUP, Creation, Deletion, GroupRef, Policy, WriteOptions
+from copyhold.apis.meta import (
     ACCOUNT_PREFIX,
     ACTIVE_UNTIL_PREFIX,
     ADDED_PREFIX,
@@ -32,15 +32,15 @@ from apis.meta import (
     Manifest,
     Ref,
 )
-from apis.record import SHARED_SOURCES
-from apis.values import value_class
-from policy.kube.cluster_objects import belongs_to_cluster
-from policy.kube.contents import STORAGE_KINDS, is_generated, is_stateless
-from policy.kube.deep_json import encode_json
-from policy.kube.nulls import without_nulls
-from policy.kube.velero import EXCLUDE_LABEL
-from policy.ssa.lineage import NO_LINEAGE, Lineage, as_merged, format_lineage, queries_among
-from policy.ssa.origin import PERMIT_TITLE, origin_value
+from copyhold.apis.record import SHARED_SOURCES
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.cluster_objects import belongs_to_cluster
+from copyhold.policy.kube.contents import STORAGE_KINDS, is_generated, is_stateless
+from copyhold.policy.kube.deep_json import encode_json
+from copyhold.policy.kube.nulls import without_nulls
+from copyhold.policy.kube.velero import EXCLUDE_LABEL
+from copyhold.policy.ssa.lineage import NO_LINEAGE, Lineage, as_merged, format_lineage, queries_among
+from copyhold.policy.ssa.origin import PERMIT_TITLE, origin_value
 
 # The metadata fields that only the server sets, or that have no effect in an apply.
 SERVER_SET = frozenset(

@@ -6,12 +6,12 @@ Admission lets only the controller and an administrator write metadata for which
 
 from collections.abc import Iterator
 
-from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, MANAGED, OVERRIDDEN_PREFIX, PARENT_PREFIX, Key, Manifest
-from apis.values import value_class
-from policy.kube.velero import is_restored_by_velero
-from policy.ssa.entries import predates_object
-from policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE, origins
-from policy.upgrade.annotations import earlier_permits
+from copyhold.apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, MANAGED, OVERRIDDEN_PREFIX, PARENT_PREFIX, Key, Manifest
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.velero import is_restored_by_velero
+from copyhold.policy.ssa.entries import predates_object
+from copyhold.policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE, origins
+from copyhold.policy.upgrade.annotations import earlier_permits
 
 
 @value_class

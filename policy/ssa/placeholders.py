@@ -7,8 +7,8 @@ has a meaning, such as `ingress: []` in a NetworkPolicy, and a change of it is d
 from collections.abc import Callable
 from typing import Any
 
-from apis.meta import Manifest, Ref, text_at
-from apis.values import value_class
+from copyhold.apis.meta import Manifest, Ref, text_at
+from copyhold.apis.values import value_class
 
 EVERY = "*"
 """In a path: each entry of a list."""

@@ -2,10 +2,10 @@
 
 from collections.abc import Mapping
 
-from apis.meta import Key
-from apis.values import value_class
-from policy.ssa.ownership import Live
-from policy.ssa.payload import Desired
+from copyhold.apis.meta import Key
+from copyhold.apis.values import value_class
+from copyhold.policy.ssa.ownership import Live
+from copyhold.policy.ssa.payload import Desired
 
 
 @value_class

@@ -9,13 +9,13 @@ from typing import Any
 
 import orjson
 
-from apis.meta import Manifest, text_at
-from apis.values import value_class
-from policy.kube.deep_json import is_too_deep
-from policy.ssa.entries import Entries, entries_of, part_of, union, with_owned
-from policy.ssa.field_sets import ANNOTATIONS, LABELS, Field, Fields, as_tree, fields_of, has_key, key_of, with_ancestors
-from policy.ssa.payload import LAST_APPLIED, SERVER_SET, is_mark
-from policy.ssa.writers import clients, is_helm
+from copyhold.apis.meta import Manifest, text_at
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.deep_json import is_too_deep
+from copyhold.policy.ssa.entries import Entries, entries_of, part_of, union, with_owned
+from copyhold.policy.ssa.field_sets import ANNOTATIONS, LABELS, Field, Fields, as_tree, fields_of, has_key, key_of, with_ancestors
+from copyhold.policy.ssa.payload import LAST_APPLIED, SERVER_SET, is_mark
+from copyhold.policy.ssa.writers import clients, is_helm
 
 _CLIENT_SIDE = "kubectl-client-side-apply"
 _FLUX = "kustomize-controller"

@@ -1,9 +1,9 @@
 """Owner references to an owner of the Python library, such as those that `kopf.adopt` adds."""
 
-from apis.meta import Manifest
-from apis.record import Record
-from policy.ssa.entries import field_set, own_entry, with_ownership
-from policy.ssa.ownership import observe, reference_path
+from copyhold.apis.meta import Manifest
+from copyhold.apis.record import Record
+from copyhold.policy.ssa.entries import field_set, own_entry, with_ownership
+from copyhold.policy.ssa.ownership import observe, reference_path
 
 
 def refers_to(manifest: Manifest, uid: str) -> bool:

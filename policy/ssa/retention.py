@@ -2,8 +2,8 @@
 
 from enum import StrEnum
 
-from apis.instance_keys import DELETION_POLICY, HELM_RESOURCE_POLICY
-from apis.meta import Manifest
+from copyhold.apis.instance_keys import DELETION_POLICY, HELM_RESOURCE_POLICY
+from copyhold.apis.meta import Manifest
 
 
 class Retention(StrEnum):

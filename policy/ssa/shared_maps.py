@@ -4,9 +4,9 @@ An apply gets two cases wrong. It removes a free-form map together with the keys
 list that it empties into null, which the schema of a custom resource rejects.
 """
 
-from apis.meta import Manifest
-from policy.ssa.entries import entries_of, is_own, with_entries, with_unowned_keys_kept
-from policy.ssa.field_sets import (
+from copyhold.apis.meta import Manifest
+from copyhold.policy.ssa.entries import entries_of, is_own, with_entries, with_unowned_keys_kept
+from copyhold.policy.ssa.field_sets import (
     Field,
     Fields,
     as_tree,
@@ -18,8 +18,8 @@ from policy.ssa.field_sets import (
     with_ancestors,
     within,
 )
-from policy.ssa.field_values import differences, value_at, without_fields
-from policy.ssa.merge_lists import merged_paths
+from copyhold.policy.ssa.field_values import differences, value_at, without_fields
+from copyhold.policy.ssa.merge_lists import merged_paths
 
 
 def without_shared_maps(found: Manifest, holder: str) -> Manifest:

@@ -7,12 +7,12 @@ longer applies it.
 from collections.abc import Iterator
 from typing import Any
 
-from apis.meta import Manifest
-from policy.kube.deep_json import decode_json, encode_json
-from policy.ssa.entries import part_of, union
-from policy.ssa.fields import at, step
-from policy.ssa.ownership import entry_of, field_manager, is_item, paths, pointer
-from policy.ssa.payload import is_mark
+from copyhold.apis.meta import Manifest
+from copyhold.policy.kube.deep_json import decode_json, encode_json
+from copyhold.policy.ssa.entries import part_of, union
+from copyhold.policy.ssa.fields import at, step
+from copyhold.policy.ssa.ownership import entry_of, field_manager, is_item, paths, pointer
+from copyhold.policy.ssa.payload import is_mark
 
 # Reading managedFields.
 

@@ -3,12 +3,12 @@
 import re
 from dataclasses import replace
 
-from apis.intent import Creation
-from apis.meta import TAKEN_FROM, Manifest, text_at
-from apis.values import value_class
-from policy.ssa.dropped import data_fields
-from policy.ssa.entries import Entries, entries_of, is_own, unknown_entry
-from policy.ssa.field_sets import (
+from copyhold.apis.intent import Creation
+from copyhold.apis.meta import TAKEN_FROM, Manifest, text_at
+from copyhold.apis.values import value_class
+from copyhold.policy.ssa.dropped import data_fields
+from copyhold.policy.ssa.entries import Entries, entries_of, is_own, unknown_entry
+from copyhold.policy.ssa.field_sets import (
     ANNOTATIONS,
     LABELS,
     OWNERS,
@@ -22,10 +22,10 @@ from policy.ssa.field_sets import (
     with_ancestors,
     within,
 )
-from policy.ssa.ownership import controller_of, entry_of, reference_path
-from policy.ssa.payload import Desired
-from policy.ssa.transfer import Transfer, rendered
-from policy.ssa.writers import (
+from copyhold.policy.ssa.ownership import controller_of, entry_of, reference_path
+from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.ssa.transfer import Transfer, rendered
+from copyhold.policy.ssa.writers import (
     HELM,
     REPLICAS,
     TOOLS,
@@ -39,7 +39,7 @@ from policy.ssa.writers import (
     role_of,
     without_marks,
 )
-from policy.upgrade.takeovers import Role
+from copyhold.policy.upgrade.takeovers import Role
 
 HELM_RELEASE = re.compile(r"Helm release (?P<namespace>[a-z0-9-]{1,63})/(?P<name>[a-z0-9.-]{1,63})")
 """The value of the annotation TAKEN_FROM for an object of Helm. Otherwise it has the names of field managers."""

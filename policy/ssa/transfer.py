@@ -6,11 +6,11 @@ Inheriting changes no value. The apply then removes each inherited field that th
 from collections.abc import Callable
 from functools import reduce
 
-from apis.meta import TAKEN_FROM, Manifest, text_at
-from apis.values import value_class
-from policy.ssa.entries import entries_of, entries_patch, part_of, pinned
-from policy.ssa.field_sets import Field, Fields, as_tree, fields_of
-from policy.ssa.ownership import pointer
+from copyhold.apis.meta import TAKEN_FROM, Manifest, text_at
+from copyhold.apis.values import value_class
+from copyhold.policy.ssa.entries import entries_of, entries_patch, part_of, pinned
+from copyhold.policy.ssa.field_sets import Field, Fields, as_tree, fields_of
+from copyhold.policy.ssa.ownership import pointer
 
 
 @value_class

@@ -2,9 +2,9 @@
 
 from typing import NamedTuple
 
-from apis.meta import ACCOUNT_PREFIX, GROUP, MANAGED, Manifest
-from policy.kube import velero
-from policy.ssa.field_sets import (
+from copyhold.apis.meta import ACCOUNT_PREFIX, GROUP, MANAGED, Manifest
+from copyhold.policy.kube import velero
+from copyhold.policy.ssa.field_sets import (
     ANNOTATIONS,
     LABELS,
     OWNERS,
@@ -19,9 +19,9 @@ from policy.ssa.field_sets import (
     with_ancestors,
     within,
 )
-from policy.ssa.origin import PERMIT_MANAGER
-from policy.ssa.payload import is_mark
-from policy.upgrade.takeovers import Role
+from copyhold.policy.ssa.origin import PERMIT_MANAGER
+from copyhold.policy.ssa.payload import is_mark
+from copyhold.policy.upgrade.takeovers import Role
 
 WIPED = "before-first-apply"
 """The field manager to which the API server assigns all fields of an object without managedFields, at the next apply."""

@@ -21,15 +21,15 @@ from collections.abc import Iterator, Sequence
 from itertools import zip_longest
 from typing import Any, NamedTuple
 
-from apis.instance_keys import OUTPUT_FINALIZER
-from apis.meta import Manifest
-from apis.problems import Invalid
-from apis.stakater.v2templateinstance import KIND
-from apis.values import value_class
-from policy.ssa.ownership import observe
-from policy.ssa.paths import FieldPath, parse
-from policy.stakater.frozen import mode
-from policy.stakater.v2labels import INSTANCE_REF, INSTANCE_UID, is_stamp
+from copyhold.apis.instance_keys import OUTPUT_FINALIZER
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid
+from copyhold.apis.stakater.v2templateinstance import KIND
+from copyhold.apis.values import value_class
+from copyhold.policy.ssa.ownership import observe
+from copyhold.policy.ssa.paths import FieldPath, parse
+from copyhold.policy.stakater.frozen import mode
+from copyhold.policy.stakater.v2labels import INSTANCE_REF, INSTANCE_UID, is_stamp
 
 SHOWN = 5
 """The maximum number of changed fields that a message names."""

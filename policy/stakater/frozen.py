@@ -2,12 +2,12 @@
 
 from collections.abc import Collection, Iterable, Mapping
 
-from apis.intent import Family, Intent
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.problems import Invalid
-from apis.reasons import Reason
-from policy.tenancy import Tenancy, in_scope, terminating
+from copyhold.apis.intent import Family, Intent
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.policy.tenancy import Tenancy, in_scope, terminating
 
 DEPLOYED = "Deployed"
 """The v1 status of a namespace in which all targets are applied."""

@@ -5,7 +5,7 @@ from collections.abc import Iterable
 
 import orjson
 
-from apis.meta import Manifest
+from copyhold.apis.meta import Manifest
 
 
 def manifests_hash(manifests: Iterable[Manifest]) -> str:

@@ -2,7 +2,7 @@
 
 import re
 
-from apis.meta import Manifest, Ref, split_api_version, text_at
+from copyhold.apis.meta import Manifest, Ref, split_api_version, text_at
 
 HOOK = "helm.sh/hook"
 AT_INSTALL = frozenset({"pre-install", "post-install"})

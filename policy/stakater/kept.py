@@ -1,13 +1,13 @@
 """Decides which targets of a Template instance outlive it, as they would outlive a Helm release."""
 
-from apis.intent import Deletion
-from apis.meta import Manifest
-from policy.kube.contents import CRD
-from policy.plan.decision import Item, Owner
-from policy.plan.ownership.provenance import was_created
-from policy.ssa.fields import at
-from policy.ssa.ownership import Live, controller_of, entry_of, reference_path
-from policy.ssa.retention import Retention
+from copyhold.apis.intent import Deletion
+from copyhold.apis.meta import Manifest
+from copyhold.policy.kube.contents import CRD
+from copyhold.policy.plan.decision import Item, Owner
+from copyhold.policy.plan.ownership.provenance import was_created
+from copyhold.policy.ssa.fields import at
+from copyhold.policy.ssa.ownership import Live, controller_of, entry_of, reference_path
+from copyhold.policy.ssa.retention import Retention
 
 
 def retention(item: Item, live: Live, owner: Owner) -> Retention:

@@ -2,9 +2,9 @@
 
 import base64
 
-from apis.meta import Manifest
-from apis.problems import Blocked
-from apis.reasons import Reason
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
 
 ENCODED = "Secret"
 """The kind whose values are base64."""

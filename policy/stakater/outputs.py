@@ -9,13 +9,13 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import field
 from typing import Any
 
-from apis.meta import Manifest, Ref, split_api_version
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.values import value_class
-from policy.kube.deep_json import encode_json
-from policy.kube.jsonpath import BadPath, TooMuch, VisitBudget, parse
-from policy.ssa.payload import LAST_APPLIED
+from copyhold.apis.meta import Manifest, Ref, split_api_version
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.deep_json import encode_json
+from copyhold.policy.kube.jsonpath import BadPath, TooMuch, VisitBudget, parse
+from copyhold.policy.ssa.payload import LAST_APPLIED
 
 LIMIT = 64 * 1024
 """The maximum total size of an instance's outputs, in bytes of JSON."""

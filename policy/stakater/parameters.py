@@ -2,12 +2,12 @@
 
 from collections.abc import Mapping, Sequence
 
-from apis.intent import ParameterValue
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.stakater.template import Parameter as Declared
-from policy.cel.error import CelError
-from policy.cel.regex import pattern
+from copyhold.apis.intent import ParameterValue
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.stakater.template import Parameter as Declared
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.regex import pattern
 
 
 def resolve_values(declared: Sequence[Declared], overrides: Sequence[ParameterValue], template: str) -> dict[str, str]:

@@ -6,9 +6,9 @@ A Go template inserts values as text, even between quotes.
 import re
 from collections.abc import Iterator
 
-from apis.intent import Family
-from apis.kind import Parent
-from apis.meta import Manifest, text_at
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest, text_at
 
 PUNCTUATION = "._-/:@=+"
 

@@ -1,20 +1,20 @@
 """The rules of ownership that differ for a Template instance."""
 
-from apis.instance_keys import DELETION_POLICY
-from apis.meta import Manifest
-from apis.problems import Stale
-from apis.reasons import Reason
-from policy.plan.decision import PRUNES, Decision, Item, Owner, Verb
-from policy.plan.hooks import PlanHooks
-from policy.plan.ownership.provenance import is_managed, was_created
-from policy.plan.rules import forget
-from policy.plan.writing.apply_body import Draft
-from policy.ssa.origin import Origin
-from policy.ssa.ownership import Live, field_manager, observe
-from policy.ssa.payload import Desired
-from policy.ssa.retention import Retention
-from policy.stakater.kept import former_controller, retention
-from policy.stakater.v1apply import draft_apply
+from copyhold.apis.instance_keys import DELETION_POLICY
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Stale
+from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.decision import PRUNES, Decision, Item, Owner, Verb
+from copyhold.policy.plan.hooks import PlanHooks
+from copyhold.policy.plan.ownership.provenance import is_managed, was_created
+from copyhold.policy.plan.rules import forget
+from copyhold.policy.plan.writing.apply_body import Draft
+from copyhold.policy.ssa.origin import Origin
+from copyhold.policy.ssa.ownership import Live, field_manager, observe
+from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.ssa.retention import Retention
+from copyhold.policy.stakater.kept import former_controller, retention
+from copyhold.policy.stakater.v1apply import draft_apply
 
 TAKEN_OVER = (
     "another instance manages the object: use another name, or delete that instance;"

@@ -7,14 +7,14 @@ a user who can forge it can also edit or delete the object.
 from collections.abc import Callable
 from datetime import datetime
 
-from apis.instance_keys import INSTANCE_REF
-from apis.kind import Parent
-from apis.meta import ORIGIN_PREFIX, PARENT_PREFIX, Manifest
-from apis.record import Record
-from policy.plan.decide import Item
-from policy.plan.ownership.restore import VELERO_LABEL, age, is_restored, was_restored
-from policy.ssa.origin import Origin
-from policy.ssa.ownership import Live, observe
+from copyhold.apis.instance_keys import INSTANCE_REF
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import ORIGIN_PREFIX, PARENT_PREFIX, Manifest
+from copyhold.apis.record import Record
+from copyhold.policy.plan.decide import Item
+from copyhold.policy.plan.ownership.restore import VELERO_LABEL, age, is_restored, was_restored
+from copyhold.policy.ssa.origin import Origin
+from copyhold.policy.ssa.ownership import Live, observe
 
 RESTORE_TIME = 3600.0
 """For this many seconds after its restore, a cluster-scoped instance is assumed to select the same namespaces as before."""

@@ -1,9 +1,9 @@
 """Finds the tenant of a namespace for the Template Operator APIs, and checks which objects an instance may copy into it."""
 
-from apis.problems import Blocked
-from apis.reasons import Reason
-from policy.substitution import TENANT_LABEL
-from policy.tenancy import Tenancy, labels_of
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.policy.substitution import TENANT_LABEL
+from copyhold.policy.tenancy import Tenancy, labels_of
 
 
 def tenant_of(namespace: str, world: Tenancy) -> str:

@@ -14,19 +14,19 @@ from dataclasses import replace
 from itertools import chain
 from typing import Any
 
-from apis.instance_keys import HELM_RESOURCE_POLICY
-from apis.intent import WriteOptions
-from apis.meta import Manifest
-from apis.problems import Blocked
-from apis.reasons import Reason
-from policy.kube.contents import grants_access
-from policy.plan.decide import Decision, Owner
-from policy.plan.writing.apply_body import Draft
-from policy.plan.writing.write_options import as_sole_owner, merge_maps, without, without_added_metadata
-from policy.ssa.dropped import data_fields
-from policy.ssa.entries import entries_patch
-from policy.ssa.ownership import controller_of, entry_of, extract, field_manager, pointer, without_owner
-from policy.ssa.payload import Desired, is_mark
+from copyhold.apis.instance_keys import HELM_RESOURCE_POLICY
+from copyhold.apis.intent import WriteOptions
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.policy.kube.contents import grants_access
+from copyhold.policy.plan.decide import Decision, Owner
+from copyhold.policy.plan.writing.apply_body import Draft
+from copyhold.policy.plan.writing.write_options import as_sole_owner, merge_maps, without, without_added_metadata
+from copyhold.policy.ssa.dropped import data_fields
+from copyhold.policy.ssa.entries import entries_patch
+from copyhold.policy.ssa.ownership import controller_of, entry_of, extract, field_manager, pointer, without_owner
+from copyhold.policy.ssa.payload import Desired, is_mark
 
 
 def draft_apply(decision: Decision, desired: Desired, owner: Owner, found: Manifest) -> Draft:

@@ -12,10 +12,10 @@
 
 from dataclasses import replace
 
-from apis.kind import Parent
-from apis.reasons import Reason
-from policy.plan.decide import Decision, Item, Verb
-from policy.plan.deletion import ORPHANING
+from copyhold.apis.kind import Parent
+from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.decide import Decision, Item, Verb
+from copyhold.policy.plan.deletion import ORPHANING
 
 
 def leave(decision: Decision, parent: Parent) -> Decision | None:

@@ -10,10 +10,10 @@ from enum import StrEnum
 
 import orjson
 
-from apis.meta import Manifest, Ref
-from apis.values import value_class
-from policy.ssa.masking import mask_targets
-from policy.stakater.frozen import DEPLOYED
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.values import value_class
+from copyhold.policy.ssa.masking import mask_targets
+from copyhold.policy.stakater.frozen import DEPLOYED
 
 SINGLE_LIMIT = 64 * 1024
 """The maximum bytes of manifests that are shown for one namespace."""

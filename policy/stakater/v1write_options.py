@@ -1,10 +1,10 @@
 """The WriteOptions for the targets of a v1 or legacy instance: their owner reference, and which drift is ignored."""
 
-from apis.intent import Family, WriteOptions
-from apis.kind import Parent
-from apis.meta import Manifest, Ref
-from apis.stakater import LEGACY, VERSION
-from policy.ssa.retention import Retention, retention_of
+from copyhold.apis.intent import Family, WriteOptions
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.stakater import LEGACY, VERSION
+from copyhold.policy.ssa.retention import Retention, retention_of
 
 IGNORED = "multi-tenant-operator/ignore-resource-updates"
 """The label of a manifest whose target may be edited by others; its value does not matter."""

@@ -2,20 +2,20 @@
 
 from hashlib import sha256
 
-from apis.instance_keys import DELETION_POLICY, HELM_RESOURCE_POLICY, INSTANCE_KEYS, OUTPUT_FINALIZER, STRICT
-from apis.instance_keys import INSTANCE as INSTANCE
-from apis.instance_keys import INSTANCE_NAME as INSTANCE_NAME
-from apis.instance_keys import INSTANCE_NAMESPACE as INSTANCE_NAMESPACE
-from apis.instance_keys import INSTANCE_REF as INSTANCE_REF
-from apis.instance_keys import INSTANCE_UID as INSTANCE_UID
-from apis.intent import WriteOptions
-from apis.meta import GROUP, Manifest
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.stakater.v2template import Mode, Sync
-from policy.plan.writing.write_options import restore_identity
-from policy.ssa.paths import parse
-from policy.ssa.retention import Retention, retention_of
+from copyhold.apis.instance_keys import DELETION_POLICY, HELM_RESOURCE_POLICY, INSTANCE_KEYS, OUTPUT_FINALIZER, STRICT
+from copyhold.apis.instance_keys import INSTANCE as INSTANCE
+from copyhold.apis.instance_keys import INSTANCE_NAME as INSTANCE_NAME
+from copyhold.apis.instance_keys import INSTANCE_NAMESPACE as INSTANCE_NAMESPACE
+from copyhold.apis.instance_keys import INSTANCE_REF as INSTANCE_REF
+from copyhold.apis.instance_keys import INSTANCE_UID as INSTANCE_UID
+from copyhold.apis.intent import WriteOptions
+from copyhold.apis.meta import GROUP, Manifest
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.stakater.v2template import Mode, Sync
+from copyhold.policy.plan.writing.write_options import restore_identity
+from copyhold.policy.ssa.paths import parse
+from copyhold.policy.ssa.retention import Retention, retention_of
 
 KEEP = (*INSTANCE_KEYS, OUTPUT_FINALIZER)
 """The labels, annotations and finalizer that `sync.ignoreFields` does not affect."""

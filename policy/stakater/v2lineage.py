@@ -4,11 +4,11 @@ from collections import defaultdict
 from collections.abc import Container, Mapping
 from itertools import islice
 
-from apis.meta import Key, Ref
-from apis.problems import Invalid
-from apis.reasons import Reason
-from policy.plan.sources.feedback import Screened
-from policy.ssa.lineage import MAX_INHERITED, NO_LINEAGE, Lineage, as_merged, object_id
+from copyhold.apis.meta import Key, Ref
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.sources.feedback import Screened
+from copyhold.policy.ssa.lineage import MAX_INHERITED, NO_LINEAGE, Lineage, as_merged, object_id
 
 
 class Ancestry:

@@ -8,16 +8,16 @@ from typing import Any
 
 import orjson
 
-from apis.intent import KeyRef, ObjectRef
-from apis.intent import ParameterValue as Given
-from apis.problems import Invalid, Problem
-from apis.reasons import Reason
-from apis.stakater.v2status import FallbackReason
-from apis.stakater.v2template import Parameter as Declared
-from apis.stakater.v2template import ParameterType
-from apis.stakater.value import text
-from policy.kube.goscalars import is_bool, is_float
-from policy.stakater.v2sources import fallback_reason, place
+from copyhold.apis.intent import KeyRef, ObjectRef
+from copyhold.apis.intent import ParameterValue as Given
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.stakater.v2status import FallbackReason
+from copyhold.apis.stakater.v2template import Parameter as Declared
+from copyhold.apis.stakater.v2template import ParameterType
+from copyhold.apis.stakater.value import text
+from copyhold.policy.kube.goscalars import is_bool, is_float
+from copyhold.policy.stakater.v2sources import fallback_reason, place
 
 EMPTY: Mapping[ParameterType | None, Any] = {ParameterType.ARRAY: [], ParameterType.OBJECT: {}}
 """The value of an unset parameter, by type. For any other type it is an empty string."""

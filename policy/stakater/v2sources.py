@@ -3,14 +3,14 @@
 from collections.abc import Iterable
 from typing import Any
 
-from apis.intent import KeyRef, ObjectRef
-from apis.meta import Manifest
-from apis.problems import Blocked, Forbidden, Invalid, Problem, Unavailable
-from apis.reasons import Reason
-from apis.stakater.v2status import FallbackReason
-from policy.kube import jsonpath
-from policy.stakater.v2targets import owning_tenant
-from policy.tenancy import Tenancy, terminating
+from copyhold.apis.intent import KeyRef, ObjectRef
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Forbidden, Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.stakater.v2status import FallbackReason
+from copyhold.policy.kube import jsonpath
+from copyhold.policy.stakater.v2targets import owning_tenant
+from copyhold.policy.tenancy import Tenancy, terminating
 
 
 class SourceNotFound(Blocked):

@@ -12,12 +12,12 @@ from dataclasses import field
 from enum import StrEnum
 from typing import Any
 
-from apis.meta import Key, Manifest, Ref
-from apis.problems import Problem
-from apis.reasons import Reason
-from apis.record import Record
-from apis.values import value_class
-from policy.kube.conditions import condition
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.problems import Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.conditions import condition
 
 RENDERED_LIMIT = 500
 """The maximum number of objects that the status lists."""

@@ -2,13 +2,13 @@
 
 from collections.abc import Mapping
 
-from apis.meta import Ref
-from apis.problems import Blocked, Invalid
-from apis.reasons import Reason
-from apis.stakater.v2template import EVERYWHERE, NamespaceList, TargetNamespaces
-from policy.accounts_namespace import check_outside
-from policy.stakater.tenants import tenant_of
-from policy.tenancy import Tenancy
+from copyhold.apis.meta import Ref
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.stakater.v2template import EVERYWHERE, NamespaceList, TargetNamespaces
+from copyhold.policy.accounts_namespace import check_outside
+from copyhold.policy.stakater.tenants import tenant_of
+from copyhold.policy.tenancy import Tenancy
 
 
 def check_target(targets: TargetNamespaces | None, template: Ref, namespace: str, labels: Mapping[str, str]) -> None:

@@ -4,13 +4,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from enum import StrEnum
 from typing import Any
 
-from apis.meta import Manifest
-from apis.reasons import Reason
-from apis.values import value_class
-from policy.kube.conditions import condition
-from policy.stakater.frozen import mode
-from policy.stakater.v2status import UNENFORCED, V2Reason
-from policy.upgrade.templates import has_empty_explicit, stays_closed
+from copyhold.apis.meta import Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.conditions import condition
+from copyhold.policy.stakater.frozen import mode
+from copyhold.policy.stakater.v2status import UNENFORCED, V2Reason
+from copyhold.policy.upgrade.templates import has_empty_explicit, stays_closed
 
 
 class TemplatePhase(StrEnum):

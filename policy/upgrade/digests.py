@@ -2,7 +2,7 @@
 
 from dataclasses import asdict
 
-from apis.intent import Group, Query
+from copyhold.apis.intent import Group, Query
 
 _LATER_FIELDS = frozenset({"for_each", "where", "status", "rename_keys"})
 

@@ -11,7 +11,7 @@ from typing import Any
 
 import orjson
 
-from apis.meta import (
+from copyhold.apis.meta import (
     ADDED_PREFIX,
     OVERRIDDEN_PREFIX,
     PARENT_PREFIX,

@@ -1,7 +1,7 @@
 """Reads the follow-up permits of earlier releases, which stored no `firstUid` or no `extendedUid`."""
 
-from apis.kind import Parent
-from apis.meta import Manifest, text_at
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest, text_at
 
 
 def are_linked_by_name(permit: Parent, other: Parent) -> bool:

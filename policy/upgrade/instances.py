@@ -5,12 +5,12 @@ The first reconcile after the upgrade recognises the old status, and stores its 
 
 from collections.abc import Mapping
 
-from apis.intent import Family
-from apis.kind import Parent
-from apis.meta import Manifest
-from policy.kube.deep_json import encode_json
-from policy.substitution import EXPRESSION, is_null
-from policy.upgrade.parents import has_condition, is_unedited
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.policy.kube.deep_json import encode_json
+from copyhold.policy.substitution import EXPRESSION, is_null
+from copyhold.policy.upgrade.parents import has_condition, is_unedited
 
 KEPT_FOR = "keptFor"
 """The status field with the generations of the Template and the instance at the upgrade."""

@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 
-from apis.meta import GROUP
+from copyhold.apis.meta import GROUP
 
 PROTOCOL = f"{GROUP}/protocol"
 """An annotation on every Lease. Release 0.1.0 does not write it."""

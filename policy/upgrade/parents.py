@@ -7,15 +7,15 @@ The status shows which release has reconciled the spec: 0.1.0 wrote no `summary`
 from collections.abc import Callable, Container, Mapping
 from dataclasses import replace
 
-from apis.intent import Intent
-from apis.kind import Parent
-from apis.meta import Key
-from apis.reasons import Reason
-from apis.record import Record
-from apis.seen import KeptGeneration
-from policy.kube.conditions import ready_of
-from policy.kube.contents import has_data
-from policy.tenancy import SYSTEM_PREFIX, Tenancy, exact_names, in_scope, is_outside
+from copyhold.apis.intent import Intent
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.seen import KeptGeneration
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.kube.contents import has_data
+from copyhold.policy.tenancy import SYSTEM_PREFIX, Tenancy, exact_names, in_scope, is_outside
 
 LEFT = "its namespace or Tenant had left before the upgrade"
 

@@ -2,10 +2,10 @@
 
 from collections.abc import Collection, Mapping
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from apis.record import Record
-from policy.kube.conditions import ready_of
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.apis.record import Record
+from copyhold.policy.kube.conditions import ready_of
 
 
 def is_kept_denial(permit: Manifest) -> bool:

@@ -2,8 +2,8 @@
 
 from collections.abc import Iterable
 
-from apis.meta import Ref
-from apis.record import Record
+from copyhold.apis.meta import Ref
+from copyhold.apis.record import Record
 
 
 def orphaning_hooks(record: Record, hooks: Iterable[Ref]) -> Record:

@@ -1,8 +1,8 @@
 """Reads the stored renderings of release 0.4.0, and recognises the instances of the releases that stored none."""
 
-from apis.kind import Parent
-from apis.meta import Manifest
-from policy.kube.contents import CRD
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.policy.kube.contents import CRD
 
 STORED = "renderingStored"
 """The status field that tells whether a rendering was ever stored. Releases before 0.4.0 did not write it."""

@@ -5,9 +5,9 @@ Its prune roles do not suffice alone: they lack `bind`, and releases before 0.5.
 
 from datetime import datetime
 
-from apis.kind import Parent
-from apis.meta import GENERATED, Manifest
-from policy.tenancy import labels_of
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import GENERATED, Manifest
+from copyhold.policy.tenancy import labels_of
 
 EARLIER_OUTPUT = f"app.kubernetes.io/managed-by,!{GENERATED}"
 """A label selector that includes all such objects. Helm overwrites the value of the first label."""

@@ -1,6 +1,6 @@
 """Continues a rollout of release 0.2.0, which stored neither `declared`, `unhealthy` nor `halt`."""
 
-from apis.meta import Manifest
+from copyhold.apis.meta import Manifest
 
 _Units = frozenset[str]
 

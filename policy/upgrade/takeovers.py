@@ -2,8 +2,8 @@
 
 from enum import StrEnum
 
-from apis.intent import Creation
-from apis.record import Record
+from copyhold.apis.intent import Creation
+from copyhold.apis.record import Record
 
 
 class Role(StrEnum):

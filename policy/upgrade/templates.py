@@ -1,10 +1,10 @@
 """Keeps the meaning that release 0.1.0 gave to a stored v2 Template, until a user edits it."""
 
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.reasons import Reason
-from apis.stakater.v2template import KIND as TEMPLATE
-from policy.upgrade.parents import has_condition
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.apis.stakater.v2template import KIND as TEMPLATE
+from copyhold.policy.upgrade.parents import has_condition
 
 
 def has_empty_explicit(template: Manifest) -> bool:

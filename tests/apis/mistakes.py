@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from typing import Any
 
-from apis.meta import Manifest
+from copyhold.apis.meta import Manifest
 from tests.apis.objects import CONFIG_MAP, GONE, changed, gtr, record, tenant, tr
 
 GROUP = ("spec", "resources", 0)

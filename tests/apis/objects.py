@@ -3,7 +3,7 @@
 from copy import deepcopy
 from typing import Any
 
-from apis.meta import Manifest
+from copyhold.apis.meta import Manifest
 
 API_VERSION = "copyhold.dev/v1alpha1"
 CONFIG_MAP: Manifest = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings"}, "data": {"a": "1"}}

@@ -9,10 +9,10 @@ import pytest
 import yaml
 from pydantic import ConfigDict, Field
 
-from apis.crd import NotStructural, crd, structural
-from apis.kind import EVERY, NATIVE, Kind, kinds
-from apis.meta import Model
-from apis.rule import Rule, Ruled
+from copyhold.apis.crd import NotStructural, crd, structural
+from copyhold.apis.kind import EVERY, NATIVE, Kind, kinds
+from copyhold.apis.meta import Model
+from copyhold.apis.rule import Rule, Ruled
 
 MANIFESTS = Path(__file__).parents[2] / "deploy" / "crds"
 

@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.copyhold.duration import extended_seconds, seconds
+from copyhold.apis.copyhold.duration import extended_seconds, seconds
 
 
 @pytest.mark.parametrize(

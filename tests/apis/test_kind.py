@@ -5,11 +5,11 @@ from importlib import import_module
 
 import pytest
 
-import apis.copyhold
-import apis.stakater
-from apis.kind import EVERY, NATIVE, Parent, find, kinds, parents
-from apis.meta import Manifest, Model
-from apis.problems import Invalid
+import copyhold.apis.copyhold
+import copyhold.apis.stakater
+from copyhold.apis.kind import EVERY, NATIVE, Parent, find, kinds, parents
+from copyhold.apis.meta import Manifest, Model
+from copyhold.apis.problems import Invalid
 from tests.apis.objects import gtr, record, tenant, tr
 
 
@@ -26,12 +26,14 @@ def test_copyhold_kinds_are_discovered_from_their_folder() -> None:
 
 
 def test_each_kind_is_declared_in_a_file_with_its_name() -> None:
-    files = {module.name for module in pkgutil.iter_modules(apis.copyhold.__path__)}
+    files = {module.name for module in pkgutil.iter_modules(copyhold.apis.copyhold.__path__)}
     assert {kind.singular for kind in kinds() if kind.group == "copyhold.dev"} <= files
 
 
 def test_each_optional_kind_is_that_of_the_module_with_its_model() -> None:
-    modules = [import_module(each.name) for each in pkgutil.iter_modules(apis.stakater.__path__, "apis.stakater.")]
+    modules = [
+        import_module(each.name) for each in pkgutil.iter_modules(copyhold.apis.stakater.__path__, "copyhold.apis.stakater.")
+    ]
     assert {module.KIND for module in modules if hasattr(module, "KIND")} == set(kinds(EVERY - NATIVE))
     assert all(issubclass(kind.model, Model) for kind in kinds(EVERY))
 

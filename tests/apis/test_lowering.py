@@ -2,12 +2,12 @@
 
 import pytest
 
-from apis.copyhold.tenant import namespaces
-from apis.intent import Creation, Deletion, Group, Identity, Intent, Policy, Query, Scope, ScopeKind
-from apis.kind import Parent, find
-from apis.meta import Manifest
-from apis.problems import Invalid
-from apis.selector import Requirement, Selector
+from copyhold.apis.copyhold.tenant import namespaces
+from copyhold.apis.intent import Creation, Deletion, Group, Identity, Intent, Policy, Query, Scope, ScopeKind
+from copyhold.apis.kind import Parent, find
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid
+from copyhold.apis.selector import Requirement, Selector
 from tests.apis.objects import CONFIG_MAP, GONE, changed, gtr, tenant, tr
 
 GOLD = {"matchLabels": {"plan": "gold"}}

@@ -6,12 +6,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.intent import Intent
-from apis.invalid import MAX_ERRORS, MAX_LENGTH
-from apis.kind import Kind, Parent, find, kinds
-from apis.meta import Manifest
-from apis.problems import Invalid
-from apis.reasons import Reason
+from copyhold.apis.intent import Intent
+from copyhold.apis.invalid import MAX_ERRORS, MAX_LENGTH
+from copyhold.apis.kind import Kind, Parent, find, kinds
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
 from tests.apis.mistakes import MISTAKES, Mistake
 from tests.apis.objects import CONFIG_MAP, changed, gtr, tenant, tr
 from tests.apis.strategies import JSON, specs

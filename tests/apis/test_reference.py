@@ -7,10 +7,10 @@ from pathlib import Path
 import pytest
 import yaml
 
-from apis.crd import Schema, structural
-from apis.kind import EVERY, Kind, kinds
-from apis.reasons import Reason
-from apis.reference import pages
+from copyhold.apis.crd import Schema, structural
+from copyhold.apis.kind import EVERY, Kind, kinds
+from copyhold.apis.reasons import Reason
+from copyhold.apis.reference import pages
 
 DOCS = Path(__file__).parents[2] / "docs"
 PAGES = pages()

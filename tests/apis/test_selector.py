@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.selector import Requirement, Selector
+from copyhold.apis.selector import Requirement, Selector
 
 DEV = {"env": "dev", "app": "web"}
 

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from apis.kind import Kind, find
-from apis.meta import Manifest
+from copyhold.apis.kind import Kind, find
+from copyhold.apis.meta import Manifest
 from tests.apis.mistakes import MISTAKES, Mistake
 from tests.apis.objects import CONFIG_MAP, GONE, changed, gtr, record, tenant, tr
 from tests.realserver.access import Access

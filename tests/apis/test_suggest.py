@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.suggest import closest, did_you_mean, did_you_mean_kind
+from copyhold.apis.suggest import closest, did_you_mean, did_you_mean_kind
 
 SERVED = [
     ("v1", "ConfigMap"),

@@ -5,8 +5,8 @@ from dataclasses import FrozenInstanceError, asdict, dataclass, field, replace
 
 import pytest
 
-from apis.meta import Ref
-from apis.values import value_class
+from copyhold.apis.meta import Ref
+from copyhold.apis.values import value_class
 
 pytestmark = pytest.mark.usefixtures("frozen")
 
@@ -16,7 +16,7 @@ REF = Ref("apps", "v1", "Deployment", "shop", "web")
 
 @pytest.fixture(params=[True, False], ids=["in tests", "in production"])
 def frozen(request, monkeypatch):
-    monkeypatch.setattr("apis.values.FROZEN", request.param)
+    monkeypatch.setattr("copyhold.apis.values.FROZEN", request.param)
 
 
 def test_equal_values_have_the_same_hash():

@@ -5,12 +5,12 @@ from collections import Counter
 
 import pytest
 
-from apis.copyhold.globaltenantresource import KIND
-from apis.kind import Parent
 from bench.arrivals import Arrivals
 from bench.large_cluster import BUNDLE_LABEL, RESOURCES, LargeCluster
 from bench.report import percentile
 from bench.stand import manifest_of
+from copyhold.apis.copyhold.globaltenantresource import KIND
+from copyhold.apis.kind import Parent
 
 CLUSTER = LargeCluster(namespaces=1000, parent_count=30, instances=100, short_lived=100)
 

@@ -3,7 +3,6 @@
 import json
 import os
 import subprocess
-import sys
 from base64 import b64decode
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
@@ -14,6 +13,7 @@ import yaml
 
 from tests.compatibility.recordings import ROOT
 from tests.support.api import Api, Manifest, eventually
+from tests.support.checkouts import copyhold_in
 from tests.support.crds import established
 from tests.support.tether import tethered
 
@@ -52,7 +52,7 @@ def controller(
     flags = [f"--kubeconfig={kubeconfig}", "--single-replica", "--listen=", "--admission-url=https://127.0.0.1:0", "--log-json"]
     flags += ["--template-service-account=platform/runner", *(more or [f"--notification-secret={RECEIVER}"])]
     flags += ["--may-impersonate=*/*"] if source == ROOT else []
-    command = tethered(sys.executable, "-m", "manager.cli", "run", *flags, *(f"--family={each}" for each in families))
+    command = tethered(*copyhold_in(source), "run", *flags, *(f"--family={each}" for each in families))
     with TemporaryDirectory() as scratch, Path(scratch, "log").open("w") as output:
 
         def log() -> list[Manifest]:

@@ -15,23 +15,23 @@ from typing import Any
 
 from click.testing import CliRunner
 
-from apis.intent import Identity
-from apis.kind import EVERY
-from apis.meta import LINEAGE_PREFIX, LOCAL_PREFIX, ORIGIN_PREFIX, ORPHAN_PREFIX
-from manager.app.connect import endpoint
-from manager.app.inprocess import InProcess, OffsetClock, Wiring, in_process, rest
-from manager.app.local_webhook import LocalWebhook
-from manager.cli.commands import main
-from manager.client.install.installer import install
-from manager.embedded.cluster import Embedded
-from manager.kube.client import ApiCluster
-from manager.permits.controller.context import PermitObserver
-from manager.render.helm.charts import Charts
-from manager.transport.client import Client
-from policy.inventory.shards import Shard, decode
-from policy.kube.velero import EXCLUDE_LABEL
-from policy.permits.revocation.fail_safe import without_timer_references
-from policy.settings import ControllerSettings
+from copyhold.apis.intent import Identity
+from copyhold.apis.kind import EVERY
+from copyhold.apis.meta import LINEAGE_PREFIX, LOCAL_PREFIX, ORIGIN_PREFIX, ORPHAN_PREFIX
+from copyhold.manager.app.connect import endpoint
+from copyhold.manager.app.inprocess import InProcess, OffsetClock, Wiring, in_process, rest
+from copyhold.manager.app.local_webhook import LocalWebhook
+from copyhold.manager.cli.commands import main
+from copyhold.manager.client.install.installer import install
+from copyhold.manager.embedded.cluster import Embedded
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.permits.controller.context import PermitObserver
+from copyhold.manager.render.helm.charts import Charts
+from copyhold.manager.transport.client import Client
+from copyhold.policy.inventory.shards import Shard, decode
+from copyhold.policy.kube.velero import EXCLUDE_LABEL
+from copyhold.policy.permits.revocation.fail_safe import without_timer_references
+from copyhold.policy.settings import ControllerSettings
 from tests.compatibility.record_data import NAMESPACE
 from tests.support.api import Api, Manifest
 from tests.support.stage import RBAC

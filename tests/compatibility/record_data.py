@@ -16,8 +16,8 @@ from pathlib import Path
 
 import yaml
 
-from manager.embedded.storage.journal import Journal
-from manager.transport.pki import authority
+from copyhold.manager.embedded.storage.journal import Journal
+from copyhold.manager.transport.pki import authority
 from tests.compatibility.controller import connect
 from tests.compatibility.recordings import HERE, ROOT
 from tests.support.api import Api, Manifest, eventually, ref
@@ -62,7 +62,7 @@ def reaches(api: Api, manifest: Manifest, phase: str) -> None:
 
 def _fill(api: Api, kubeconfig: Path) -> None:
     def run(user: str, *words: str) -> None:
-        command = [sys.executable, "-m", "manager.cli", "permit", *words, "-n", NAMESPACE, "--as", user]
+        command = [sys.executable, "-m", "copyhold", "permit", *words, "-n", NAMESPACE, "--as", user]
         subprocess.run([*command, "--kubeconfig", str(kubeconfig)], cwd=ROOT, check=True)
 
     for manifest in (*parents(), ref(VERSION, "ResourcePermitTemplate", "viewer", NAMESPACE)):
@@ -101,4 +101,4 @@ def record(archive: Path, fill: Callable[[Api, Path], None], *server: str, sourc
 
 def record_data(archive: Path) -> None:
     """Write the archive with the code of this checkout."""
-    record(archive, _fill, "manager.cli", "up", "--load", str(HERE / "manifests"), *OPTIONS, "--may-impersonate=*/*")
+    record(archive, _fill, "copyhold", "up", "--load", str(HERE / "manifests"), *OPTIONS, "--may-impersonate=*/*")

@@ -15,9 +15,9 @@ from typing import Any
 
 import click
 
-from apis.crd import crd
-from apis.kind import EVERY, kinds
-from manager.cli.commands import main
+from copyhold.apis.crd import crd
+from copyhold.apis.kind import EVERY, kinds
+from copyhold.manager.cli.commands import main
 
 PUBLIC = ("copyhold", "copyhold.testing")
 

@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 import yaml
 
-from apis.crd import crd
-from apis.kind import EVERY, kinds
+from copyhold.apis.crd import crd
+from copyhold.apis.kind import EVERY, kinds
 from tests.compatibility.recordings import each_release, files_in
 
 

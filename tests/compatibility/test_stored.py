@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from apis.meta import ORIGIN_PREFIX
-from manager.app.inprocess import rest
+from copyhold.apis.meta import ORIGIN_PREFIX
+from copyhold.manager.app.inprocess import rest
 from tests.compatibility.folder import Opened, has_timer, is_keep, name, open_archive, unpack
 from tests.compatibility.record_data import NAMESPACE, PERMITS, binding, is_ready, parents, permit, reaches
 from tests.compatibility.recordings import each_release

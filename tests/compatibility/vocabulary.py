@@ -9,11 +9,11 @@ route METHOD PATH         a page of the web console
 import ast
 import re
 
-from apis.kind import EVERY
-from apis.meta import Ref
-from manager.client.web.server import ROUTES
-from manager.stakater.metrics import TemplateMetrics
-from manager.telemetry.metrics import Metrics, Share
+from copyhold.apis.kind import EVERY
+from copyhold.apis.meta import Ref
+from copyhold.manager.client.web.server import ROUTES
+from copyhold.manager.stakater.metrics import TemplateMetrics
+from copyhold.manager.telemetry.metrics import Metrics, Share
 from tests.compatibility.recordings import ROOT
 from tests.compatibility.surface import flags
 

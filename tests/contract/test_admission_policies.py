@@ -6,15 +6,15 @@ from typing import Any
 
 import pytest
 
-from manager.apimachinery.meta.attributes import AUTHENTICATED, MASTERS, User
-from manager.apimachinery.meta.served import Served
-from manager.apimachinery.meta.status import StatusError
-from manager.apimachinery.policies.checks import check_binding, check_policy
-from manager.apimachinery.policies.request import Operation, VersionedKind, VersionedResource
-from manager.embedded.auth.rbac import RbacAuthorizer
-from manager.embedded.policies import AdmissionRequest, Policies
-from manager.embedded.policies.policies import BINDINGS, POLICIES
-from manager.embedded.storage.store import Store, StoreKey
+from copyhold.manager.apimachinery.meta.attributes import AUTHENTICATED, MASTERS, User
+from copyhold.manager.apimachinery.meta.served import Served
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.apimachinery.policies.checks import check_binding, check_policy
+from copyhold.manager.apimachinery.policies.request import Operation, VersionedKind, VersionedResource
+from copyhold.manager.embedded.auth.rbac import RbacAuthorizer
+from copyhold.manager.embedded.policies import AdmissionRequest, Policies
+from copyhold.manager.embedded.policies.policies import BINDINGS, POLICIES
+from copyhold.manager.embedded.storage.store import Store, StoreKey
 from tests.support.api import Api, Manifest, Reply, eventually, ref
 from tests.support.names import fresh
 

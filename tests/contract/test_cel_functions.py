@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 
 import pytest
 
-from policy import cel
+from copyhold.policy import cel
 from tests.realserver.access import Access
 from tests.support.api import Api
 from tests.support.scenario.cel_verdicts import Verdict, evaluated, rules_definition

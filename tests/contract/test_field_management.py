@@ -9,12 +9,12 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from manager.apimachinery.crd.structural import from_crd_version
-from manager.apimachinery.kinds.openapi import definition as builtin_definition
-from manager.apimachinery.meta.fields import FieldSet
-from manager.apimachinery.meta.schema import Schema
-from manager.apimachinery.meta.status import StatusError
-from manager.embedded.fieldmanager.managed import apply, manager_of, update
+from copyhold.manager.apimachinery.crd.structural import from_crd_version
+from copyhold.manager.apimachinery.kinds.openapi import definition as builtin_definition
+from copyhold.manager.apimachinery.meta.fields import FieldSet
+from copyhold.manager.apimachinery.meta.schema import Schema
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.embedded.fieldmanager.managed import apply, manager_of, update
 from tests.contract.bodies import BODIES, kind_of, rounds
 from tests.contract.sequences import (
     APPLY,

@@ -9,8 +9,8 @@ from typing import Any
 import httpx
 import pytest
 
-from apis.crd import crd
-from apis.kind import Kind, kinds
+from copyhold.apis.crd import crd
+from copyhold.apis.kind import Kind, kinds
 from tests.contract.hostile import APPLY, ATTACKS, TARGET, Attack
 from tests.contract.sequences import timeless
 from tests.realserver.access import Access, client

@@ -12,8 +12,8 @@ from typing import Any
 import pytest
 import yaml
 
-from manager.apimachinery.kinds.openapi import builtin
-from manager.apimachinery.strategy import Strategy, strategy
+from copyhold.manager.apimachinery.kinds.openapi import builtin
+from copyhold.manager.apimachinery.strategy import Strategy, strategy
 from tests.support.api import TABLE, Api, Manifest, ref
 from tests.support.names import fresh
 

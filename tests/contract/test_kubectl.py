@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from apis.crd import crd
-from apis.kind import kinds
+from copyhold.apis.crd import crd
+from copyhold.apis.kind import kinds
 from tests.realserver.access import Access
 from tests.support.api import eventually
 from tests.support.kubectl import Kubectl, Output

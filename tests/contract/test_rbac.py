@@ -7,13 +7,13 @@ from typing import Any
 
 import pytest
 
-from manager.apimachinery.meta.attributes import AUTHENTICATED, RequestAttributes, User
-from manager.apimachinery.meta.status import StatusError
-from manager.embedded.auth.escalation import check_escalation
-from manager.embedded.auth.impersonation import Impersonation
-from manager.embedded.auth.rbac import GROUP, RbacAuthorizer
-from manager.embedded.auth.reviews import user_info
-from manager.embedded.storage.store import Store, StoreKey
+from copyhold.manager.apimachinery.meta.attributes import AUTHENTICATED, RequestAttributes, User
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.embedded.auth.escalation import check_escalation
+from copyhold.manager.embedded.auth.impersonation import Impersonation
+from copyhold.manager.embedded.auth.rbac import GROUP, RbacAuthorizer
+from copyhold.manager.embedded.auth.reviews import user_info
+from copyhold.manager.embedded.storage.store import Store, StoreKey
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, Reply, eventually, ref
 

@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
-from manager.apimachinery.crd import definitions, rules, structural
-from manager.apimachinery.crd.correlation import Correlation
-from manager.apimachinery.meta.status import Cause
+from copyhold.manager.apimachinery.crd import definitions, rules, structural
+from copyhold.manager.apimachinery.crd.correlation import Correlation
+from copyhold.manager.apimachinery.meta.status import Cause
 from tests.support.api import Api, Manifest, NotServed, eventually, ref
 from tests.support.names import fresh
 

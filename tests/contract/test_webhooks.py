@@ -11,10 +11,10 @@ from typing import Any
 
 import pytest
 
-from manager.apimachinery.meta.status import StatusError
-from manager.embedded.apiserver.tls import new_authority, server_context
-from manager.embedded.webhooks.hook import Hook
-from manager.embedded.webhooks.review import judge, read
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.embedded.apiserver.tls import new_authority, server_context
+from copyhold.manager.embedded.webhooks.hook import Hook
+from copyhold.manager.embedded.webhooks.review import judge, read
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.names import fresh
 

@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from apis.meta import ACCOUNTS_LABEL, ACCOUNTS_NAMESPACE
-from policy.accounts_namespace import TENANT_LABELS, is_accounts_namespace, namespace_manifest
+from copyhold.apis.meta import ACCOUNTS_LABEL, ACCOUNTS_NAMESPACE
+from copyhold.policy.accounts_namespace import TENANT_LABELS, is_accounts_namespace, namespace_manifest
 from tests.docs.pages import DOCS, ROOT, blocks
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, eventually, ref

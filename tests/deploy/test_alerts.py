@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from manager.cli.commands import main
+from copyhold.manager.cli.commands import main
 from tests.deploy.prometheus import Prometheus, scraping
 from tests.scenario.removal.manifests import CONFIRM, REFUSED, binding
 from tests.support import debian

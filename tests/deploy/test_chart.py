@@ -10,14 +10,14 @@ from typing import Any
 import pytest
 import yaml
 
-from apis.intent import Family
-from apis.kind import kinds
-from manager.cli.commands import run
-from manager.render.helm.binary import HelmLimits
-from manager.render.helm.pull.job import PullLimits
-from manager.render.wire import WorkerLimits
-from policy.defaults import IMPERSONATION
-from policy.memory import MIB, Budget, Share, divide
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import kinds
+from copyhold.manager.cli.commands import run
+from copyhold.manager.render.helm.binary import HelmLimits
+from copyhold.manager.render.helm.pull.job import PullLimits
+from copyhold.manager.render.wire import WorkerLimits
+from copyhold.policy.defaults import IMPERSONATION
+from copyhold.policy.memory import MIB, Budget, Share, divide
 from tests.compatibility.recordings import each_release
 from tests.deploy.values import CONSOLE, EVERYTHING, LEAST, SETS, UNLIMITED
 from tests.helm.assets import HELM, MODULE

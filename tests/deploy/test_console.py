@@ -208,7 +208,7 @@ def test_the_arguments_and_files_of_the_pod_start_the_console(helm: Helm, server
             Path(path).parent.mkdir()
             Path(path).write_text(contents[source])
         (container,) = pod_of(rendered)["spec"]["containers"]
-        command = tethered(sys.executable, "-m", "manager.cli", *container["args"], "--address=127.0.0.1", "--port=0")
+        command = tethered(sys.executable, "-m", "copyhold", *container["args"], "--address=127.0.0.1", "--port=0")
         with subprocess.Popen(command, cwd=ROOT, env=environment(), stderr=subprocess.PIPE, text=True) as process:
             try:
                 assert process.stderr is not None

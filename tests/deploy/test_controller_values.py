@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 import yaml
 
-from apis.intent import Family
-from apis.kind import EVERY, NATIVE
-from manager.admission.sync import policies
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import EVERY, NATIVE
+from copyhold.manager.admission.sync import policies
 from tests.deploy.values import EVERYTHING, LIMITED
 from tests.support.controller_rbac import CONTROLLER_POLICIES, FOLDER, UNLIMITED
 from tests.support.helm import CHART, Helm, Manifest, named

@@ -9,8 +9,8 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from apis.meta import ACCOUNTS_NAMESPACE, PROTECTED
-from manager.cli.commands import main
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE, PROTECTED
+from copyhold.manager.cli.commands import main
 from tests.helm4.assets import find as find_helm_4
 from tests.scenario.removal.manifests import binding
 from tests.support.api import Api, eventually, ref

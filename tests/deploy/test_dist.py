@@ -12,9 +12,9 @@ from pathlib import Path
 import pytest
 import yaml
 
-from apis.kind import kinds
-from apis.meta import ACCOUNTS_NAMESPACE
-from policy.accounts_namespace import is_accounts_namespace
+from copyhold.apis.kind import kinds
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE
+from copyhold.policy.accounts_namespace import is_accounts_namespace
 from tests.deploy.image import ROOT, make_dist
 from tests.docs.console import Terminal, sections
 from tests.support.deploy.version import VERSION

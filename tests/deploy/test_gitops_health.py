@@ -7,20 +7,20 @@ from datetime import datetime
 import pytest
 import yaml
 
-from apis.copyhold.permitstatus import Phase
-from apis.crd import crd
-from apis.intent import Family
-from apis.kind import EVERY, Kind, Parent, kinds
-from apis.kind_definition import UNOBSERVED
-from apis.meta import Manifest
-from apis.problems import Blocked, Invalid
-from apis.reasons import Reason
-from manager.permits.controller.template_status import template_status
-from manager.reconcile.reporting.status import StatusInput, report
-from policy import cel
-from policy.cel import types
-from policy.permits.phases.conditions import enter_phase
-from policy.stakater import v2status, v2template
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.crd import crd
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import EVERY, Kind, Parent, kinds
+from copyhold.apis.kind_definition import UNOBSERVED
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.permits.controller.template_status import template_status
+from copyhold.manager.reconcile.reporting.status import StatusInput, report
+from copyhold.policy import cel
+from copyhold.policy.cel import types
+from copyhold.policy.permits.phases.conditions import enter_phase
+from copyhold.policy.stakater import v2status, v2template
 from tests.support import debian
 from tests.support.helm import CHART
 from tests.support.required_programs import found

@@ -5,11 +5,11 @@ import re
 
 import pytest
 
-from apis.intent import Family
-from apis.meta import GROUP, Ref
-from manager.stakater.metrics import TemplateMetrics
-from manager.telemetry.metrics import Metrics, Share
-from policy.election.leases import SHARDS
+from copyhold.apis.intent import Family
+from copyhold.apis.meta import GROUP, Ref
+from copyhold.manager.stakater.metrics import TemplateMetrics
+from copyhold.manager.telemetry.metrics import Metrics, Share
+from copyhold.policy.election.leases import SHARDS
 from tests.deploy.values import EVERYTHING
 from tests.docs.pages import DOCS, table
 from tests.support.helm import CHART, Helm, Manifest, named

@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 import yaml
 
-from policy.platforms import PRESETS
+from copyhold.policy.platforms import PRESETS
 from tests.support.embedded import beside
 from tests.support.helm import CHART, named
 from tests.support.servers import REAL

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from manager.admission.serve import REFUSED
+from copyhold.manager.admission.serve import REFUSED
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.deploy.release import CONFIG_MAPS, NAMESPACE, QUOTA, Pod, running, v2_objects

@@ -7,8 +7,8 @@ import httpx
 import pytest
 import yaml
 
-from apis.kind import EVERY, NATIVE, kinds
-from manager.admission.policies import SELECTOR
+from copyhold.apis.kind import EVERY, NATIVE, kinds
+from copyhold.manager.admission.policies import SELECTOR
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.deploy.release import CONFIG_MAPS, NAMESPACE, QUOTA, Pod, running, v2_objects

@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from apis.meta import ACCOUNTS_NAMESPACE
-from policy.accounts_namespace import is_accounts_namespace
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE
+from copyhold.policy.accounts_namespace import is_accounts_namespace
 from tests.compatibility.recordings import each_release, files_in
 from tests.helm.assets import find as find_3
 from tests.helm4.assets import find as find_4

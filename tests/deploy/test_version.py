@@ -6,8 +6,8 @@ import yaml
 from click.testing import CliRunner
 
 import copyhold
-from manager.cli.commands import main
-from manager.telemetry.metrics import Metrics
+from copyhold.manager.cli.commands import main
+from copyhold.manager.telemetry.metrics import Metrics
 from tests.compatibility.recordings import RELEASES, ROOT, numbers
 from tests.support.deploy.version import VERSION
 

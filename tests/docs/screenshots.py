@@ -119,7 +119,7 @@ def staged() -> Iterator[tuple[Page, Api]]:
     with TemporaryDirectory() as folder:
         manifests, kubeconfig = Path(folder, "cluster.yaml"), Path(folder, "kubeconfig")
         manifests.write_text("\n---\n".join(map(json.dumps, _cluster())))
-        command = tethered(sys.executable, "-m", "manager.cli", "up", "--load", str(manifests), "--kubeconfig", str(kubeconfig))
+        command = tethered(sys.executable, "-m", "copyhold", "up", "--load", str(manifests), "--kubeconfig", str(kubeconfig))
         with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
             try:
                 address = next(found[1] for line in process.stdout or () if (found := re.match(r"# web console: (\S+)", line)))

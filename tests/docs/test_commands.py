@@ -8,7 +8,7 @@ from pathlib import Path
 import click
 import pytest
 
-from manager.cli.commands import main
+from copyhold.manager.cli.commands import main
 from tests.docs.console import CLUSTER, Step, Terminal, sections, shows, steps
 from tests.docs.pages import DOCS, PAGES, ROOT, Block, blocks
 from tests.support.docs.commands import environment, follow

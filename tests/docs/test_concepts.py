@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from apis.copyhold.permitstatus import Phase
-from policy.permits.phases import lifecycle
-from policy.rollout import progress
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.policy.permits.phases import lifecycle
+from copyhold.policy.rollout import progress
 from tests.docs.pages import DOCS, blocks, table
 
 PERMIT = (DOCS / "images/permit-phases.svg").read_text()

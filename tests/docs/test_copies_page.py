@@ -1,6 +1,6 @@
 """docs/reference/copies.md lists exactly the rules that the code applies."""
 
-from policy.copies import IN_EVERY_NAMESPACE, RULES, CopyRule
+from copyhold.policy.copies import IN_EVERY_NAMESPACE, RULES, CopyRule
 from tests.docs.pages import DOCS, table
 
 PAGE = (DOCS / "reference/copies.md").read_text()

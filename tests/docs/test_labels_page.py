@@ -2,7 +2,7 @@
 
 import re
 
-from apis import meta
+from copyhold.apis import meta
 from tests.docs.pages import DOCS, ROOT
 
 TEXT = (DOCS / "reference/labels.md").read_text()

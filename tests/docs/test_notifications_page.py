@@ -7,13 +7,13 @@ from typing import Any
 
 import yaml
 
-from manager.permits.controller.events import line
-from manager.permits.notifications.receiver import FIELDS, parse_receiver
-from policy.permits.notifications.delivery import DeliveryResult
-from policy.permits.notifications.formats import CHATS
-from policy.permits.notifications.notification import Event, Notification
-from policy.permits.notifications.subscription import KEYS
-from policy.permits.notifications.summary import summarize
+from copyhold.manager.permits.controller.events import line
+from copyhold.manager.permits.notifications.receiver import FIELDS, parse_receiver
+from copyhold.policy.permits.notifications.delivery import DeliveryResult
+from copyhold.policy.permits.notifications.formats import CHATS
+from copyhold.policy.permits.notifications.notification import Event, Notification
+from copyhold.policy.permits.notifications.subscription import KEYS
+from copyhold.policy.permits.notifications.summary import summarize
 from tests.docs.pages import DOCS, table
 from tests.manager.permits.lifecycle import Life
 from tests.support.receiver import receiver_secret

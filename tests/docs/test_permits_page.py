@@ -6,15 +6,15 @@ import pytest
 import yaml
 from pydantic import BaseModel
 
-from apis.copyhold.globalresourcepermittemplate import GlobalResourcePermitTemplateSpec
-from apis.copyhold.permitstatus import PermitActor, Phase
-from apis.copyhold.permittemplate import Approvals, Approver, PermitTemplateSpec
-from apis.meta import Manifest
-from manager.cli.permit.main import permit
-from manager.permits.validation.template import judge, warnings
-from policy.permits import reasons as why
-from policy.permits.approval.approvals import check_conditions
-from policy.permits.permissions.grants import LISTS, TEXTS
+from copyhold.apis.copyhold.globalresourcepermittemplate import GlobalResourcePermitTemplateSpec
+from copyhold.apis.copyhold.permitstatus import PermitActor, Phase
+from copyhold.apis.copyhold.permittemplate import Approvals, Approver, PermitTemplateSpec
+from copyhold.apis.meta import Manifest
+from copyhold.manager.cli.permit.main import permit
+from copyhold.manager.permits.validation.template import judge, warnings
+from copyhold.policy.permits import reasons as why
+from copyhold.policy.permits.approval.approvals import check_conditions
+from copyhold.policy.permits.permissions.grants import LISTS, TEXTS
 from tests.docs.pages import DOCS, table
 from tests.support.rendering import Shared
 

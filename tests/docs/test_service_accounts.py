@@ -7,7 +7,7 @@ from fnmatch import fnmatch
 import pytest
 import yaml
 
-from apis.meta import ACCOUNTS_NAMESPACE, Manifest
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE, Manifest
 from tests.docs.pages import PAGES, ROOT, blocks
 from tests.support.helm import CHART
 

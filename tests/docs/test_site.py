@@ -8,7 +8,7 @@ from textwrap import dedent
 
 import pytest
 
-from manager.cli.reference import CODE_WIDTH
+from copyhold.manager.cli.reference import CODE_WIDTH
 from tests.docs.pages import DOCS, ROOT, Block, blocks
 
 

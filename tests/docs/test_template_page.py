@@ -6,14 +6,14 @@ from collections.abc import Iterator
 import pytest
 import yaml
 
-from apis.kind import EVERY, NATIVE, kinds
-from apis.meta import Manifest
-from apis.reasons import Reason
-from manager.app.environment import ALL, CONTROLLERS, OLD, WEBHOOKS
-from manager.cli.commands import main
-from manager.stakater.v2.documents import MOST
-from policy.stakater.v1status import SINGLE_LIMIT, SPELLED_LIMIT, WHOLE_LIMIT
-from policy.stakater.v2status import STAGE_OF, Stage
+from copyhold.apis.kind import EVERY, NATIVE, kinds
+from copyhold.apis.meta import Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.manager.app.environment import ALL, CONTROLLERS, OLD, WEBHOOKS
+from copyhold.manager.cli.commands import main
+from copyhold.manager.stakater.v2.documents import MOST
+from copyhold.policy.stakater.v1status import SINGLE_LIMIT, SPELLED_LIMIT, WHOLE_LIMIT
+from copyhold.policy.stakater.v2status import STAGE_OF, Stage
 from tests.docs.pages import DOCS, table
 
 ROOT = DOCS.parent

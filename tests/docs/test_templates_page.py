@@ -5,8 +5,8 @@ import re
 
 import pytest
 
-from manager.render import functions, group, jinja
-from manager.render.taint import taint
+from copyhold.manager.render import functions, group, jinja
+from copyhold.manager.render.taint import taint
 from tests.docs.pages import DOCS, table
 
 TEXT = (DOCS / "reference/templates.md").read_text()

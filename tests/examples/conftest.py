@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from manager.client.examples.example import example
+from copyhold.manager.client.examples.example import example
 from tests.realserver.access import Access
 
 

@@ -9,16 +9,16 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Manifest, Ref
-from manager.app import inprocess
-from manager.app.inprocess import Wiring
-from manager.app.local_webhook import LocalWebhook, serve_webhook
-from manager.client.examples import runner
-from manager.client.examples.example import Example, example
-from manager.client.examples.runner import ExampleOptions, run
-from manager.dryrun.files import parse
-from manager.kube.client import ApiCluster
-from manager.transport.client import Client
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.manager.app import inprocess
+from copyhold.manager.app.inprocess import Wiring
+from copyhold.manager.app.local_webhook import LocalWebhook, serve_webhook
+from copyhold.manager.client.examples import runner
+from copyhold.manager.client.examples.example import Example, example
+from copyhold.manager.client.examples.runner import ExampleOptions, run
+from copyhold.manager.dryrun.files import parse
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.transport.client import Client
 from tests.realserver.access import Access
 from tests.support.api import Api, ref
 from tests.support.controller import endpoint

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from apis.kind import Kind
-from manager.render.pool import Renderer
+from copyhold.apis.kind import Kind
+from copyhold.manager.render.pool import Renderer
 from tests.realserver.access import Access
 from tests.support import stage as stages
 from tests.support.api import Api, Manifest

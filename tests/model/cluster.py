@@ -3,7 +3,7 @@
 from base64 import b64decode, b64encode
 from itertools import count
 
-from apis.meta import MANAGED, PAUSE_ROLLOUT, RESUME_ROLLOUT
+from copyhold.apis.meta import MANAGED, PAUSE_ROLLOUT, RESUME_ROLLOUT
 from tests.model.steps import POLICIES
 from tests.model.world import ADDED, COPY, ECHO, HOME, IMMUTABLE, NAMESPACES, REFUSED, USER, WIDE, field_v
 from tests.support.api import ref

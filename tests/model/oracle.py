@@ -6,20 +6,20 @@ from dataclasses import replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from apis.meta import LEFT_BEHIND, MANAGED, Ref
-from manager.cli.common import connect
-from manager.client.inspect.plan import Planner, plan
-from manager.dryrun.deletions import without_objects
-from manager.dryrun.folder import Folder
-from manager.dryrun.manifests import Found
-from manager.dryrun.overlay import Overlay
-from manager.dryrun.preview import DryRun, changes
-from manager.embedded.patch.jsonpatch import merge_patch
-from manager.render.coercion import Schemas
-from policy.account import Accounts
-from policy.settings import assumed_settings
-from policy.ssa.payload import SERVER_SET
-from policy.tenancy import labels_of
+from copyhold.apis.meta import LEFT_BEHIND, MANAGED, Ref
+from copyhold.manager.cli.common import connect
+from copyhold.manager.client.inspect.plan import Planner, plan
+from copyhold.manager.dryrun.deletions import without_objects
+from copyhold.manager.dryrun.folder import Folder
+from copyhold.manager.dryrun.manifests import Found
+from copyhold.manager.dryrun.overlay import Overlay
+from copyhold.manager.dryrun.preview import DryRun, changes
+from copyhold.manager.embedded.patch.jsonpatch import merge_patch
+from copyhold.manager.render.coercion import Schemas
+from copyhold.policy.account import Accounts
+from copyhold.policy.settings import assumed_settings
+from copyhold.policy.ssa.payload import SERVER_SET
+from copyhold.policy.tenancy import labels_of
 from tests.support.rendering import Shared
 from tests.support.stage import VERSION
 

@@ -1,6 +1,6 @@
 """Judges one write for the tenant's parent from the stored object before and after it. It uses no prediction of the model."""
 
-from apis.meta import ORIGIN_PREFIX, PROTECTED, TARGET_PREFIX
+from copyhold.apis.meta import ORIGIN_PREFIX, PROTECTED, TARGET_PREFIX
 
 PLACES = (("data",), ("metadata", "labels"), ("metadata", "annotations"))
 """The maps that a parent writes."""

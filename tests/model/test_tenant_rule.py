@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.meta import ORIGIN_PREFIX, PARENT_PREFIX, PROTECTED, TARGET_PREFIX
+from copyhold.apis.meta import ORIGIN_PREFIX, PARENT_PREFIX, PROTECTED, TARGET_PREFIX
 from tests.model.tenant_rule import trespass
 
 TAKEN = "took data.v from a, which still renders the object"

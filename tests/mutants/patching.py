@@ -31,7 +31,7 @@ def patched(functions: Iterable[Function]) -> Iterator[None]:
 
 @cache
 def _versions(function: Function) -> tuple[FunctionType, FunctionType]:
-    member = resolve_name(str(function))
+    member = resolve_name(f"copyhold.{function}")
     match member:
         case property(fget=inner) | cached_property(func=inner) | MethodType(__func__=inner):
             member = inner

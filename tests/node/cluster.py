@@ -2,7 +2,6 @@
 
 import socket
 import subprocess
-import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -13,6 +12,7 @@ from tests.node.network import NODE_IP, node_network
 from tests.node.node import Node, running_node
 from tests.realserver.server import RealServer
 from tests.support.api import Api, Manifest, eventually, ref
+from tests.support.checkouts import copyhold_in
 from tests.support.helm import CHART, Helm
 from tests.support.kubectl import SECONDS, Kubectl, Output
 
@@ -45,7 +45,7 @@ class Cluster:
 
     def copyhold(self, *words: str, source: Path = ROOT, code: int = 0) -> str:
         """Run `copyhold` from a checkout, expect this exit code, and return its output."""
-        command = [sys.executable, "-m", "manager.cli", *words, f"--kubeconfig={self.client.kubeconfig}"]
+        command = [*copyhold_in(source), *words, f"--kubeconfig={self.client.kubeconfig}"]
         done = subprocess.run(command, cwd=source, env={}, capture_output=True, text=True, timeout=SECONDS, check=False)
         assert done.returncode == code, done.stdout + done.stderr
         return done.stdout

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from apis.meta import ACCOUNTS_NAMESPACE
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE
 from tests.compatibility.controller import load
 from tests.compatibility.record_data import NAMESPACE, permit, reaches
 from tests.compatibility.recordings import HERE

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from apis.meta import RESTART
+from copyhold.apis.meta import RESTART
 from tests.node.cluster import Cluster
 from tests.node.images import BUSYBOX
 from tests.node.workload import VERSION

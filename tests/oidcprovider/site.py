@@ -12,8 +12,8 @@ from pathlib import Path
 
 import httpx
 
-from apis.copyhold.resourcepermit import KIND
-from manager.transport.pki import authority, issue
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.manager.transport.pki import authority, issue
 from tests.oidcprovider.assets import MODULE
 from tests.realserver.access import client
 from tests.realserver.server import RealServer, free_ports
@@ -63,7 +63,7 @@ class Site:
         folder = self.place.folder
         (folder / "client-secret").write_text(CLIENT_SECRET)
         command = tethered(
-            *(sys.executable, "-m", "manager.cli", "console", "--kubeconfig", str(self.place.kubeconfig(token="unused"))),
+            *(sys.executable, "-m", "copyhold", "console", "--kubeconfig", str(self.place.kubeconfig(token="unused"))),
             *("--oidc-issuer", self.issuer, "--oidc-ca-file", str(folder / "ca.crt"), "--oidc-client-id", CLIENT_ID),
             *("--oidc-client-secret-file", str(folder / "client-secret"), "--external-url", self.url, "--port", str(self.port)),
             *options,

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 import copyhold
-from manager.transport.client import READ_TIMEOUT
+from copyhold.manager.transport.client import READ_TIMEOUT
 from tests.oldest.assets import find
 from tests.realserver.server import RealServer
 from tests.support.api import eventually, ref

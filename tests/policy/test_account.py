@@ -2,10 +2,10 @@
 
 import pytest
 
-from apis.intent import Family, Identity, Intent, Scope, ScopeKind
-from apis.problems import Blocked
-from apis.reasons import Reason
-from policy.account import Accounts, account, with_recorded
+from copyhold.apis.intent import Family, Identity, Intent, Scope, ScopeKind
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.policy.account import Accounts, account, with_recorded
 
 DEFAULT = Identity("copyhold-system", "distributor")
 NAMED = Identity("platform", "deployer")

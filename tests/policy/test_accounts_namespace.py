@@ -2,13 +2,13 @@
 
 import pytest
 
-from apis.intent import Identity
-from apis.meta import ACCOUNTS_LABEL, ACCOUNTS_NAMESPACE, TENANT_LABEL, Ref
-from apis.problems import Invalid
-from apis.selector import Selector
-from policy.accounts_namespace import check_outside, taken_refusal
-from policy.tenancy import tenancy
-from policy.tenancy_index import TenancyIndex
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import ACCOUNTS_LABEL, ACCOUNTS_NAMESPACE, TENANT_LABEL, Ref
+from copyhold.apis.problems import Invalid
+from copyhold.apis.selector import Selector
+from copyhold.policy.accounts_namespace import check_outside, taken_refusal
+from copyhold.policy.tenancy import tenancy
+from copyhold.policy.tenancy_index import TenancyIndex
 
 TENANT = {"metadata": {"name": "solar"}}
 

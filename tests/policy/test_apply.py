@@ -2,12 +2,12 @@
 
 import pytest
 
-from apis.copyhold.globaltenantresource import KIND
-from apis.kind import Parent
-from apis.meta import RBAC, Key
-from policy.apply.field_managers import deploying_tool
-from policy.apply.grants import belongs_to
-from policy.apply.progress import State, outcome_of
+from copyhold.apis.copyhold.globaltenantresource import KIND
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import RBAC, Key
+from copyhold.policy.apply.field_managers import deploying_tool
+from copyhold.policy.apply.grants import belongs_to
+from copyhold.policy.apply.progress import State, outcome_of
 
 
 @pytest.mark.parametrize(("name", "expected"), [("app", True), ("app:watch", True), ("app-2", False), ("ap", False)])

@@ -2,17 +2,17 @@
 
 import pytest
 
-from apis import capsule
-from apis.copyhold.globaltenantresource import KIND as GLOBAL
-from apis.copyhold.resourcepermit import KIND as PERMIT
-from apis.intent import ScopeKind
-from apis.kind import Parent
-from apis.problems import Blocked
-from apis.selector import Selector
-from policy.plan.writing.cordon import cordon
-from policy.stakater.tenants import check_mapping
-from policy.tenancy import Tenancy, TenantSource, as_member, select
-from policy.tenancy_index import TenancyIndex
+from copyhold.apis import capsule
+from copyhold.apis.copyhold.globaltenantresource import KIND as GLOBAL
+from copyhold.apis.copyhold.resourcepermit import KIND as PERMIT
+from copyhold.apis.intent import ScopeKind
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Blocked
+from copyhold.apis.selector import Selector
+from copyhold.policy.plan.writing.cordon import cordon
+from copyhold.policy.stakater.tenants import check_mapping
+from copyhold.policy.tenancy import Tenancy, TenantSource, as_member, select
+from copyhold.policy.tenancy_index import TenancyIndex
 from tests.support.policy.tenancy import GOING, intent
 
 CAPSULE, COPYHOLD = TenantSource.CAPSULE, TenantSource.COPYHOLD

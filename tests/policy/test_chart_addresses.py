@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis.strategies import ip_addresses
 
-from policy.chart_addresses import refusal
+from copyhold.policy.chart_addresses import refusal
 
 SERVER = ip_address("10.96.0.1")
 

@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Manifest
-from policy.copies import copy_of, sticky_fields, with_keys
+from copyhold.apis.meta import Manifest
+from copyhold.policy.copies import copy_of, sticky_fields, with_keys
 
 
 def source(kind: str, metadata: Manifest | None = None, **fields: Any) -> Manifest:

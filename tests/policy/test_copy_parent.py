@@ -5,14 +5,14 @@ from dataclasses import replace
 
 import pytest
 
-from apis.copyhold.globaltenantresource import KIND
-from apis.kind import Parent
-from apis.meta import Ref
-from apis.problems import Invalid
-from apis.selector import Selector
-from policy.apply.copy_namespaces import NamespaceFlags, namespace_warnings, with_namespaces
-from policy.apply.copy_parent import CopyRequest, copy_parent
-from policy.kube.label_selectors import label_selector
+from copyhold.apis.copyhold.globaltenantresource import KIND
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Ref
+from copyhold.apis.problems import Invalid
+from copyhold.apis.selector import Selector
+from copyhold.policy.apply.copy_namespaces import NamespaceFlags, namespace_warnings, with_namespaces
+from copyhold.policy.apply.copy_parent import CopyRequest, copy_parent
+from copyhold.policy.kube.label_selectors import label_selector
 
 SOURCE = Ref("", "v1", "Secret", "platform", "registry")
 PROD = Selector.of({"stage": "prod"})

@@ -2,9 +2,9 @@
 
 import pytest
 
-from apis.kind import EVERY, Parent, parents
-from apis.meta import GENERATED
-from policy.rbac.generated import ANNOTATIONS, MANAGED_BY, TEMPLATES, is_generated, parent_of_role, role_name
+from copyhold.apis.kind import EVERY, Parent, parents
+from copyhold.apis.meta import GENERATED
+from copyhold.policy.rbac.generated import ANNOTATIONS, MANAGED_BY, TEMPLATES, is_generated, parent_of_role, role_name
 
 ROLE = "copyhold:globaltenantresource:app"
 

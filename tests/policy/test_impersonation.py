@@ -4,13 +4,13 @@ from dataclasses import replace
 
 import pytest
 
-from apis.copyhold import globalresourcepermittemplate, globaltenantresource
-from apis.intent import Identity
-from apis.kind import Parent
-from apis.meta import Manifest
-from policy.account import Accounts, exposure, impersonation_denial, line_to_allow
-from policy.findings.accounts import account_findings, doubtful_namespaces, is_only_for
-from policy.rbac.generated import LABELS
+from copyhold.apis.copyhold import globalresourcepermittemplate, globaltenantresource
+from copyhold.apis.intent import Identity
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.policy.account import Accounts, exposure, impersonation_denial, line_to_allow
+from copyhold.policy.findings.accounts import account_findings, doubtful_namespaces, is_only_for
+from copyhold.policy.rbac.generated import LABELS
 
 LIMITED = Accounts(
     Identity("copyhold-system", "distributor"),

@@ -5,14 +5,14 @@ from dataclasses import asdict, fields, replace
 import orjson
 import pytest
 
-from apis.copyhold.policy import ResourcePolicy
-from apis.copyhold.status import ProcessedItem
-from apis.intent import Creation, Deletion, Pace, Policy, Protection
-from apis.meta import Ref
-from apis.reasons import Reason
-from apis.record import PendingChange, Record
-from policy.inventory.items import records_of, status_items
-from policy.inventory.shards import decode, encode
+from copyhold.apis.copyhold.policy import ResourcePolicy
+from copyhold.apis.copyhold.status import ProcessedItem
+from copyhold.apis.intent import Creation, Deletion, Pace, Policy, Protection
+from copyhold.apis.meta import Ref
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import PendingChange, Record
+from copyhold.policy.inventory.items import records_of, status_items
+from copyhold.policy.inventory.shards import decode, encode
 
 TIME = "2026-01-01T00:00:00Z"
 PLAIN = Record(Ref("", "v1", "ConfigMap", "", "a"), "", cluster_scoped=False, unit="", tenant="")

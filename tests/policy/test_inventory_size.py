@@ -4,11 +4,11 @@ from dataclasses import replace
 
 import pytest
 
-from apis.meta import Ref
-from apis.reasons import Reason
-from apis.record import Record
-from policy.inventory.items import status_items
-from policy.inventory.writes import StoredInventory, plan_write, stored_size
+from copyhold.apis.meta import Ref
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.policy.inventory.items import status_items
+from copyhold.policy.inventory.writes import StoredInventory, plan_write, stored_size
 
 RECORDS = {
     record.key: record

@@ -2,7 +2,7 @@
 
 import pytest
 
-from policy.memory import MIB, SMALLEST, Budget, Share, divide, needed
+from copyhold.policy.memory import MIB, SMALLEST, Budget, Share, divide, needed
 
 
 def budget(render: tuple[int, int], helm: tuple[int, int], pull: tuple[int, int]) -> Budget:

@@ -4,9 +4,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.intent import Group, Intent, NameFilter, Scope, ScopeKind
-from apis.selector import Requirement, Selector
-from policy.tenancy import NAME_LABEL, covers, select, serves, tenancy
+from copyhold.apis.intent import Group, Intent, NameFilter, Scope, ScopeKind
+from copyhold.apis.selector import Requirement, Selector
+from copyhold.policy.tenancy import NAME_LABEL, covers, select, serves, tenancy
 from tests.support.policy.namespace_names import named
 from tests.support.policy.tenancy import RESERVED, space, tenant
 

@@ -5,15 +5,15 @@ from dataclasses import replace
 
 import pytest
 
-from apis.copyhold.subject import SubjectKind
-from apis.kind import Parent
-from apis.problems import Invalid
-from apis.selector import Requirement, Selector
-from policy.apply.live_offer import check_from_offer, edited_fields, offer_in, with_edits, without_old_automation
-from policy.apply.offer import Offer, Subject, offer_binder, offer_template
-from policy.apply.offer_edit import OfferFlags, edited_offer, gains
-from policy.permits.approval.approvals import never_true
-from policy.permits.permissions.role_scope import reach_of
+from copyhold.apis.copyhold.subject import SubjectKind
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Invalid
+from copyhold.apis.selector import Requirement, Selector
+from copyhold.policy.apply.live_offer import check_from_offer, edited_fields, offer_in, with_edits, without_old_automation
+from copyhold.policy.apply.offer import Offer, Subject, offer_binder, offer_template
+from copyhold.policy.apply.offer_edit import OfferFlags, edited_offer, gains
+from copyhold.policy.permits.approval.approvals import never_true
+from copyhold.policy.permits.permissions.role_scope import reach_of
 
 DEVS, SRE = Subject(SubjectKind.GROUP, "devs"), Subject(SubjectKind.GROUP, "sre")
 EDIT = Offer("edit", "edit", ("shop",), requesters=(DEVS,), approvers=(SRE,))

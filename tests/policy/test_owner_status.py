@@ -2,9 +2,9 @@
 
 import pytest
 
-from apis.meta import Manifest
-from policy.owner_status import as_parent, owner_patch, pruned_fields, sample
-from policy.ssa.ownership import applied_by, is_library, library_prefix, may_exist
+from copyhold.apis.meta import Manifest
+from copyhold.policy.owner_status import as_parent, owner_patch, pruned_fields, sample
+from copyhold.policy.ssa.ownership import applied_by, is_library, library_prefix, may_exist
 
 READY = {"type": "Ready", "status": "True", "reason": "Succeeded", "message": "", "observedGeneration": 2}
 OTHER = {"type": "BackedUp", "status": "False"}

@@ -2,11 +2,11 @@
 
 import pytest
 
-from apis.intent import Identity
-from apis.meta import RBAC, Key, Ref
-from apis.record import PendingChange, Record
-from policy.rbac.permissions import WRITE, Permission, permissions_of, roles_and_bindings
-from policy.rbac.prune_roles import is_prune_role, needs_old_role, with_prune_roles
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import RBAC, Key, Ref
+from copyhold.apis.record import PendingChange, Record
+from copyhold.policy.rbac.permissions import WRITE, Permission, permissions_of, roles_and_bindings
+from copyhold.policy.rbac.prune_roles import is_prune_role, needs_old_role, with_prune_roles
 
 NAME = "copyhold:globaltenantresource:app"
 

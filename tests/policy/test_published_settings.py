@@ -5,10 +5,10 @@ from typing import Any
 
 import pytest
 
-from apis.intent import Family, Identity
-from apis.kind import NATIVE
-from apis.problems import Invalid
-from policy.published_settings import AFFECTED_KINDS, PublishedSettings, combine, parse
+from copyhold.apis.intent import Family, Identity
+from copyhold.apis.kind import NATIVE
+from copyhold.apis.problems import Invalid
+from copyhold.policy.published_settings import AFFECTED_KINDS, PublishedSettings, combine, parse
 
 GLOBAL, LOCAL = "globaltenantresources.copyhold.dev", "tenantresources.copyhold.dev"
 ACCOUNT = {"namespace": "platform", "name": "writer"}

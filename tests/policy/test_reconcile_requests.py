@@ -2,11 +2,11 @@
 
 import pytest
 
-from apis.copyhold.globaltenantresource import KIND
-from apis.kind import Parent
-from apis.meta import REQUEST_RECONCILE
-from policy.agenda.requests import HANDLED, MAX_TOKEN, requested_token
-from policy.apply.progress import Request
+from copyhold.apis.copyhold.globaltenantresource import KIND
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import REQUEST_RECONCILE
+from copyhold.policy.agenda.requests import HANDLED, MAX_TOKEN, requested_token
+from copyhold.policy.apply.progress import Request
 
 
 def parent(annotation, handled=None):

@@ -4,12 +4,12 @@ from dataclasses import replace
 
 import pytest
 
-from apis.meta import Key, Ref
-from apis.reasons import Reason
-from apis.record import Record
-from manager.apimachinery.kinds.names import qualified
-from policy.restart.progress import Restart, Stage, after_restart
-from policy.restart.workloads import annotation_key, restart_patch, uses, why_held
+from copyhold.apis.meta import Key, Ref
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.manager.apimachinery.kinds.names import qualified
+from copyhold.policy.restart.progress import Restart, Stage, after_restart
+from copyhold.policy.restart.workloads import annotation_key, restart_patch, uses, why_held
 
 SECRET, CONFIG_MAP = Key("", "Secret", "shop", "db"), Key("", "ConfigMap", "shop", "db")
 DB = {"name": "db"}

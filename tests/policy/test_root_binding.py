@@ -2,11 +2,11 @@
 
 import pytest
 
-from apis.intent import Identity
-from apis.meta import RBAC, Key, Ref
-from policy.apply.grants import interim_roles
-from policy.rbac.permissions import WRITE, Permission, rbac_object
-from policy.rbac.root_binding import ROLE_LIST, ROLE_NAMESPACES, cluster_roles, is_replaced
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import RBAC, Key, Ref
+from copyhold.policy.apply.grants import interim_roles
+from copyhold.policy.rbac.permissions import WRITE, Permission, rbac_object
+from copyhold.policy.rbac.root_binding import ROLE_LIST, ROLE_NAMESPACES, cluster_roles, is_replaced
 
 GLOBAL = "copyhold:globaltenantresource:app"
 LOCAL = "copyhold:tenantresource:home:app"

@@ -2,10 +2,10 @@
 
 import pytest
 
-from apis.intent import Family, Identity
-from policy.account import Accounts, by_family
-from policy.settings import DEFAULTS
-from policy.tenancy import TenantSource
+from copyhold.apis.intent import Family, Identity
+from copyhold.policy.account import Accounts, by_family
+from copyhold.policy.settings import DEFAULTS
+from copyhold.policy.tenancy import TenantSource
 
 ONE, OTHER = Identity("platform", "one"), Identity("platform", "other")
 

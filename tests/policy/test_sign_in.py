@@ -2,7 +2,7 @@
 
 import pytest
 
-from policy.sign_in import account_prompt, displaced, error_description, local_path
+from copyhold.policy.sign_in import account_prompt, displaced, error_description, local_path
 
 
 @pytest.mark.parametrize(

@@ -4,9 +4,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.problems import Blocked
-from apis.reasons import Reason
-from policy.substitution import Values
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.policy.substitution import Values
 
 LABELS = {"environment": "dev", "stakater.com/kind": "build", "a.b/c.d": "dotted", "Case": "upper", "case": "lower"}
 BUILD = Values(

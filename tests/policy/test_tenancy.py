@@ -6,12 +6,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.intent import Intent, ScopeKind
-from apis.meta import TENANT_LABEL, Manifest
-from apis.problems import Blocked, Invalid, Unavailable
-from apis.reasons import Reason
-from apis.selector import Requirement, Selector
-from policy.tenancy import Tenancy, Unit, check_reference, covers, select, tenancy, terminating
+from copyhold.apis.intent import Intent, ScopeKind
+from copyhold.apis.meta import TENANT_LABEL, Manifest
+from copyhold.apis.problems import Blocked, Invalid, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.selector import Requirement, Selector
+from copyhold.policy.tenancy import Tenancy, Unit, check_reference, covers, select, tenancy, terminating
 from tests.support.policy.tenancy import EARLY, GOING, LATE, RESERVED, WORLD, Claim, intent, space, tenant
 
 # Ownership.

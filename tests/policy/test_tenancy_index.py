@@ -3,10 +3,10 @@
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from apis.intent import ScopeKind
-from apis.selector import Requirement, Selector
-from policy.tenancy import select, tenancy
-from policy.tenancy_index import TenancyIndex
+from copyhold.apis.intent import ScopeKind
+from copyhold.apis.selector import Requirement, Selector
+from copyhold.policy.tenancy import select, tenancy
+from copyhold.policy.tenancy_index import TenancyIndex
 from tests.support.policy.tenancy import EARLY, GOING, LATE, RESERVED, intent, space, tenant
 
 KEYS, VALUES = st.sampled_from("xy"), st.sampled_from("12")

@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from apis.intent import Intent, ScopeKind
-from apis.problems import Blocked
-from policy.tenancy import is_outside, select
+from copyhold.apis.intent import Intent, ScopeKind
+from copyhold.apis.problems import Blocked
+from copyhold.policy.tenancy import is_outside, select
 from tests.support.policy.tenancy import WORLD, intent
 
 UNCLEAR = replace(WORLD, unclear=frozenset({"broken"}))

@@ -2,10 +2,10 @@
 
 import pytest
 
-from apis.meta import Ref
-from policy.apply.grants import CONTROLLER, grants_of
-from policy.rbac.generated import is_for_controller
-from policy.rbac.root_binding import is_replaced, is_stranded
+from copyhold.apis.meta import Ref
+from copyhold.policy.apply.grants import CONTROLLER, grants_of
+from copyhold.policy.rbac.generated import is_for_controller
+from copyhold.policy.rbac.root_binding import is_replaced, is_stranded
 from tests.support.api import ref
 from tests.support.printed_rbac import printed_rbac
 

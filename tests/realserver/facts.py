@@ -11,9 +11,9 @@ from typing import Any
 
 import httpx
 
-from apis.meta import Manifest, split_api_version
-from manager.apimachinery.crd import published
-from manager.apimachinery.kinds import openapi
+from copyhold.apis.meta import Manifest, split_api_version
+from copyhold.manager.apimachinery.crd import published
+from copyhold.manager.apimachinery.kinds import openapi
 from tests.realserver.access import Access, client
 from tests.realserver.assets import Unavailable, find
 from tests.realserver.server import NotReady, RealServer

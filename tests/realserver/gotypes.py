@@ -10,8 +10,8 @@ import sys
 from argparse import ArgumentParser
 from pathlib import Path
 
-from manager.apimachinery.kinds import openapi
-from manager.apimachinery.kinds.types import FILE, pack
+from copyhold.manager.apimachinery.kinds import openapi
+from copyhold.manager.apimachinery.kinds.types import FILE, pack
 
 MODULE = Path(__file__).parent
 

@@ -16,7 +16,7 @@ from typing import Self
 
 import httpx
 
-from manager.transport import pki
+from copyhold.manager.transport import pki
 from tests.realserver.access import ADMIN, ORDINARY, Access, client, write_private
 from tests.realserver.scratch import scratch
 from tests.support.tether import tethered

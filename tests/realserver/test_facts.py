@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from manager.apimachinery.kinds import openapi
+from copyhold.manager.apimachinery.kinds import openapi
 from tests.realserver import facts
 from tests.realserver.access import Access
 

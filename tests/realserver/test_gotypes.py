@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 
-from manager.apimachinery.kinds.types import FILE
+from copyhold.manager.apimachinery.kinds.types import FILE
 from tests.realserver.gotypes import take
 
 

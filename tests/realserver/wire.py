@@ -10,7 +10,7 @@ import sys
 from argparse import ArgumentParser
 from pathlib import Path
 
-from manager.embedded.apiserver.protobuf import FILE, pack
+from copyhold.manager.embedded.apiserver.protobuf import FILE, pack
 from tests.realserver.gotypes import kinds
 
 MODULE = Path(__file__).parent

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from apis.kind import Kind
+from copyhold.apis.kind import Kind
 from tests.realserver.access import Access
 from tests.support import stage as stages
 from tests.support.api import Api, Manifest
@@ -49,4 +49,4 @@ def place(control_plane: Place) -> Place:
 @pytest.fixture
 def small_batches(monkeypatch: pytest.MonkeyPatch) -> None:
     """A controller in this process reconciles a parent with three or more units in batches of one unit."""
-    monkeypatch.setattr("policy.agenda.batching.BATCH", 1)
+    monkeypatch.setattr("copyhold.policy.agenda.batching.BATCH", 1)

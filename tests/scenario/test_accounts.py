@@ -4,8 +4,8 @@ from collections.abc import Sequence
 
 import pytest
 
-from apis.intent import Identity
-from policy.account import Accounts
+from copyhold.apis.intent import Identity
+from copyhold.policy.account import Accounts
 from tests.support.api import Manifest, eventually
 from tests.support.ownership import hold_of
 from tests.support.stage import Stage, config_map, group

@@ -7,7 +7,7 @@ from collections.abc import Callable
 
 import pytest
 
-from manager.telemetry.log import configure
+from copyhold.manager.telemetry.log import configure
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.controller import RunningController
 from tests.support.discovery import cluster_kinds

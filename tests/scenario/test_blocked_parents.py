@@ -1,6 +1,6 @@
 """What blocks a parent, in this order: deletion, cordon, an invalid spec, the ServiceAccount, dependencies, the scope."""
 
-from policy.account import Accounts
+from copyhold.policy.account import Accounts
 from tests.support.api import Manifest, eventually
 from tests.support.controller import RunningController
 from tests.support.ownership import hold_of

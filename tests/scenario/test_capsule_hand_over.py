@@ -11,12 +11,12 @@ from typing import Any
 import pytest
 from click.testing import Result
 
-from apis.capsule import LEGACY_LABEL
-from apis.meta import SUCCEEDS
-from apis.problems import Unavailable
-from manager.cli.common import connect
-from policy.capsule.replications import manager_prefix
-from policy.tenancy import TenantSource
+from copyhold.apis.capsule import LEGACY_LABEL
+from copyhold.apis.meta import SUCCEEDS
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.cli.common import connect
+from copyhold.policy.capsule.replications import manager_prefix
+from copyhold.policy.tenancy import TenantSource
 from tests.realserver.access import Access
 from tests.support.api import Manifest, eventually, ref
 from tests.support.capsule import allow_reading_tenants, capsule_manager, capsule_tenant, member_namespace
@@ -124,7 +124,7 @@ def argument(stored: Manifest) -> str:
 def migration(stage: Stage, server: Access, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Migration:
     """A migration whose controller is not started yet."""
     made = Migration(stage, server.kubeconfig(tmp_path / "kubeconfig"))
-    monkeypatch.setattr("manager.cli.import_capsule.connect", made.connect)
+    monkeypatch.setattr("copyhold.manager.cli.import_capsule.connect", made.connect)
     return made
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.intent import Identity
+from copyhold.apis.intent import Identity
 from tests.support.api import ref
 from tests.support.capsule import capsule_tenant, member_namespace
 from tests.support.scenario.capsule_import import apply_converted

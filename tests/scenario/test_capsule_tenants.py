@@ -2,8 +2,8 @@
 
 import pytest
 
-from apis import capsule
-from policy.tenancy import TenantSource
+from copyhold.apis import capsule
+from copyhold.policy.tenancy import TenantSource
 from tests.support.api import Manifest, eventually, ref
 from tests.support.capsule import (
     TENANT_CRD,

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Key
+from copyhold.apis.meta import Key
 from tests.support.api import Manifest, eventually
 from tests.support.faults import Call, Fault, Faulty, Send
 from tests.support.interleaving import Interleaved

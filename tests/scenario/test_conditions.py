@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from apis.meta import LEFT_BEHIND
+from copyhold.apis.meta import LEFT_BEHIND
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.controller import RunningController
 from tests.support.ownership import hold_of, manager_of, marks, owns

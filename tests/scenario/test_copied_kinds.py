@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from manager.render import copies
-from manager.render.documents import Document
+from copyhold.manager.render import copies
+from copyhold.manager.render.documents import Document
 from tests.support.api import Manifest, ref
 from tests.support.stage import RBAC, Stage, config_map, group
 

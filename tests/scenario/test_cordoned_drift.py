@@ -4,11 +4,11 @@ from datetime import UTC, datetime
 
 import pytest
 
-from apis.copyhold.globaltenantresource import KIND
-from apis.kind import Parent
-from apis.meta import REQUEST_RECONCILE
-from manager.app.instrumentation import _share
-from policy.findings.parents import parent_findings
+from copyhold.apis.copyhold.globaltenantresource import KIND
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import REQUEST_RECONCILE
+from copyhold.manager.app.instrumentation import _share
+from copyhold.policy.findings.parents import parent_findings
 from tests.support.api import eventually
 from tests.support.rollouts import Rollouts, later
 from tests.support.stage import config_map, group

@@ -4,10 +4,10 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from apis.copyhold.globaltenantresource import KIND
-from apis.kind import Parent
-from policy.findings.finding import Urgency
-from policy.findings.parents import parent_findings
+from copyhold.apis.copyhold.globaltenantresource import KIND
+from copyhold.apis.kind import Parent
+from copyhold.policy.findings.finding import Urgency
+from copyhold.policy.findings.parents import parent_findings
 from tests.support.stage import config_map, group
 
 GO_TEMPLATE = "{apiVersion: v1, kind: ConfigMap, metadata: {name: x, namespace: %s}, data: {v: '{{ randAlpha 9 }}'}}"

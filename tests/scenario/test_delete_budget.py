@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from manager.cli.commands import main
-from manager.controller.controller import Controller
+from copyhold.manager.cli.commands import main
+from copyhold.manager.controller.controller import Controller
 from tests.realserver.access import Access
 from tests.support.api import eventually, ref
 from tests.support.interleaving import Interleaved

@@ -5,7 +5,7 @@ Each function yields a parent and its target, creates the situation, and yields 
 
 import pytest
 
-from apis.meta import MANAGED
+from copyhold.apis.meta import MANAGED
 from tests.support.api import eventually
 from tests.support.edits import MISSING, OLD, ORPHAN, OTHER, REFUSED, Edits, claim
 from tests.support.rollouts import later

@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from policy.account import Accounts
+from copyhold.policy.account import Accounts
 from tests.scenario.cases.reconciles import target_writes, writes_of_another_look
 from tests.support.api import Manifest, ref
 from tests.support.ownership import hold_of, marks

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Key
+from copyhold.apis.meta import Key
 from tests.support.api import Api, Manifest, eventually
 from tests.support.controller import RunningController
 from tests.support.faults import Faulty, Send

@@ -2,8 +2,8 @@
 
 import pytest
 
-from apis.meta import GENERATED
-from policy.rbac.generated import FINALIZER
+from copyhold.apis.meta import GENERATED
+from copyhold.policy.rbac.generated import FINALIZER
 from tests.support.api import eventually
 from tests.support.denying_policy import DenyingPolicy
 from tests.support.edits import BINDING

@@ -3,7 +3,7 @@
 import pytest
 from click.testing import CliRunner
 
-from manager.cli.commands import main
+from copyhold.manager.cli.commands import main
 from tests.support.api import eventually, ref
 from tests.support.item_rollouts import binding, pause, users
 from tests.support.requested_namespaces import access, requested, requests

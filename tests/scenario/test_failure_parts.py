@@ -5,14 +5,14 @@ from datetime import UTC, datetime
 import pytest
 import yaml
 
-from apis.advice import advised
-from apis.copyhold.globaltenantresource import KIND
-from apis.kind import Parent
-from apis.meta import RESUME_ROLLOUT
-from apis.problems import Blocked
-from apis.reasons import Reason
-from policy.findings.parents import parent_findings
-from policy.plan.messages.parts import Failure
+from copyhold.apis.advice import advised
+from copyhold.apis.copyhold.globaltenantresource import KIND
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import RESUME_ROLLOUT
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.policy.findings.parents import parent_findings
+from copyhold.policy.plan.messages.parts import Failure
 from tests.scenario.removal.manifests import CONFIRM, claim
 from tests.support.api import eventually
 from tests.support.rollouts import CANARY, Rollouts, running, version

@@ -5,8 +5,8 @@ import threading
 
 import pytest
 
-from apis.problems import Unavailable
-from policy.memory import MIB
+from copyhold.apis.problems import Unavailable
+from copyhold.policy.memory import MIB
 from tests.support.api import eventually
 from tests.support.stage import config_map, group
 from tests.support.workloads import shows

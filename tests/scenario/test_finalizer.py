@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.meta import FINALIZER
+from copyhold.apis.meta import FINALIZER
 from tests.support.api import Manifest
 from tests.support.deletion import NoFinalizers, finalizers, replace, unguard
 from tests.support.ownership import marks

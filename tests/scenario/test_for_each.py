@@ -2,7 +2,7 @@
 
 import pytest
 
-from manager.render.pool import Renderer
+from copyhold.manager.render.pool import Renderer
 from tests.scenario.removal.manifests import reports
 from tests.support.api import eventually, ref
 from tests.support.lagging_watches import LaggingWatches

@@ -4,13 +4,13 @@ from datetime import UTC, datetime
 
 import pytest
 
-from apis.copyhold.globaltenantresource import KIND
-from apis.kind import Parent
-from apis.meta import GENERATED, Ref
-from policy.findings.collect import findings
-from policy.kube.timestamps import format_time
-from policy.rbac.generated import ENDS_WITH_PARENT, FINALIZER, LABELS, MANAGED_BY
-from policy.rbac.permissions import PRUNING, permissions_of
+from copyhold.apis.copyhold.globaltenantresource import KIND
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import GENERATED, Ref
+from copyhold.policy.findings.collect import findings
+from copyhold.policy.kube.timestamps import format_time
+from copyhold.policy.rbac.generated import ENDS_WITH_PARENT, FINALIZER, LABELS, MANAGED_BY
+from copyhold.policy.rbac.permissions import PRUNING, permissions_of
 from tests.support.api import eventually, ref
 from tests.support.edits import BINDING
 from tests.support.embedded import beside

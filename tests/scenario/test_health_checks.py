@@ -10,10 +10,10 @@ import httpx
 import pytest
 from structlog.testing import capture_logs
 
-from manager.app import replica as assembly
-from manager.app.settings import Settings
-from manager.controller.controller import Controller
-from manager.controller.queue import Queue
+from copyhold.manager.app import replica as assembly
+from copyhold.manager.app.settings import Settings
+from copyhold.manager.controller.controller import Controller
+from copyhold.manager.controller.queue import Queue
 from tests.support.api import eventually, ref
 from tests.support.fault_proxy import Fault, FaultProxy, is_watch
 from tests.support.process import SHORT_LEASES, Place, Replica, install, lasts
@@ -122,7 +122,7 @@ async def test_a_bug_fails_the_liveness_probe(place: Place, monkeypatch: pytest.
 
     place.end()
     monkeypatch.setattr(*((Queue, "review") if check == "tasks" else (Controller, "_attempt")), bug)
-    monkeypatch.setattr("manager.common.progress.STUCK", 0.0 if check == "workers" else 600.0)
+    monkeypatch.setattr("copyhold.manager.common.progress.STUCK", 0.0 if check == "workers" else 600.0)
     monkeypatch.setattr(assembly, "_tune_garbage_collector", lambda: None)  # it would tune the collector of the test process
     parent = place.parent(place.tenant(), group(config_map("settings")))
     with capture_logs() as lines:

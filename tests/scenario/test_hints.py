@@ -6,9 +6,9 @@ from typing import Any
 import pytest
 from click.testing import CliRunner
 
-from apis.copyhold import resourcepermittemplate
-from apis.problems import Invalid
-from manager.cli.commands import main
+from copyhold.apis.copyhold import resourcepermittemplate
+from copyhold.apis.problems import Invalid
+from copyhold.manager.cli.commands import main
 from tests.realserver.access import Access
 from tests.support.api import Manifest, ref
 from tests.support.scenario.hints import label, says

@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from apis.meta import REQUEST_RECONCILE
-from policy.account import Accounts
-from policy.agenda.requests import HANDLED
+from copyhold.apis.meta import REQUEST_RECONCILE
+from copyhold.policy.account import Accounts
+from copyhold.policy.agenda.requests import HANDLED
 from tests.support.api import eventually, ref
 from tests.support.permits import role_binding
 from tests.support.rbac import allowed, in_force

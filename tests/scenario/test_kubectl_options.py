@@ -6,12 +6,12 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from apis.intent import Identity
-from apis.problems import Forbidden, ImpersonationDenied
-from manager.cli.commands import main
-from manager.cli.common import connect, in_loop
-from manager.kube.interfaces import Actor
-from manager.kube.resources import CONFIG_MAPS
+from copyhold.apis.intent import Identity
+from copyhold.apis.problems import Forbidden, ImpersonationDenied
+from copyhold.manager.cli.commands import main
+from copyhold.manager.cli.common import connect, in_loop
+from copyhold.manager.kube.interfaces import Actor
+from copyhold.manager.kube.resources import CONFIG_MAPS
 from tests.support.api import eventually, ref
 from tests.support.stage import config_map
 

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from click.testing import CliRunner
 
-from manager.cli.commands import main
+from copyhold.manager.cli.commands import main
 from tests.realserver.access import Access
 from tests.support.api import Manifest, eventually, ref
 from tests.support.stage import GROUP, VERSION, Stage, config_map, group

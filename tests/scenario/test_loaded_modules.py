@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from apis.meta import RBAC
+from copyhold.apis.meta import RBAC
 from tests.support.api import eventually, ref
 from tests.support.process import Place
 from tests.support.stage import VERSION, config_map, group
@@ -27,5 +27,5 @@ def test_a_controller_without_template_operators_api_groups_imports_none_of_thei
     place.end()
 
     imported = set(re.findall(r"^import '([\w.]+)'", replica.text(), re.MULTILINE))
-    assert "manager.reconcile.reconciler" in imported
+    assert "copyhold.manager.reconcile.reconciler" in imported
     assert {name for name in imported if "stakater" in name} == set()

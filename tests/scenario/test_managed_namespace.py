@@ -2,8 +2,8 @@
 
 import pytest
 
-from apis.problems import Forbidden
-from manager.kube.permissions import REVIEWS
+from copyhold.apis.problems import Forbidden
+from copyhold.manager.kube.permissions import REVIEWS
 from tests.scenario.removal.manifests import reports
 from tests.support.stage import config_map, group
 

@@ -2,9 +2,9 @@
 
 import pytest
 
-from apis.meta import LINEAGE_PREFIX
-from policy.plan.sources.settling import REWRITES
-from policy.ssa.lineage import parse_lineage
+from copyhold.apis.meta import LINEAGE_PREFIX
+from copyhold.policy.plan.sources.settling import REWRITES
+from copyhold.policy.ssa.lineage import parse_lineage
 from tests.support.api import eventually
 from tests.support.faults import Faulty, kill_before
 from tests.support.interleaving import Interleaved

@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from apis.intent import Identity
-from manager.cli.commands import main
+from copyhold.apis.intent import Identity
+from copyhold.manager.cli.commands import main
 from tests.realserver.access import Access
 from tests.support.api import Manifest, ref
 from tests.support.missing_account import left_behind, let_pass, manifest_of, reports, unbind

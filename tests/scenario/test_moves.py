@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.meta import LEFT_BEHIND
+from copyhold.apis.meta import LEFT_BEHIND
 from tests.scenario.removal.manifests import confirm
 from tests.support.api import eventually, ref
 from tests.support.edits import BINDING, MISSING, OLD, OTHER, Edits

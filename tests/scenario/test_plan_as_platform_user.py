@@ -6,8 +6,8 @@ from dataclasses import replace
 import pytest
 from click.testing import CliRunner
 
-from apis.meta import GROUP
-from manager.cli.commands import main
+from copyhold.apis.meta import GROUP
+from copyhold.manager.cli.commands import main
 from tests.support import stage as stages
 from tests.support.api import eventually, ref
 from tests.support.embedded import beside

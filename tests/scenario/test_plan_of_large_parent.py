@@ -5,10 +5,10 @@ import json
 import pytest
 from click.testing import CliRunner
 
-from apis.problems import Forbidden
-from manager.cli.commands import main
-from manager.dryrun import listed_targets
-from manager.kube.client import ApiCluster
+from copyhold.apis.problems import Forbidden
+from copyhold.manager.cli.commands import main
+from copyhold.manager.dryrun import listed_targets
+from copyhold.manager.kube.client import ApiCluster
 from tests.support.api import ref
 from tests.support.scenario.fleet import fleet
 from tests.support.stage import config_map, group

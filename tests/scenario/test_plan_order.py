@@ -6,7 +6,7 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from manager.cli.commands import main
+from copyhold.manager.cli.commands import main
 from tests.scenario.removal.manifests import DISPOSABLE, claim, distribute, once
 from tests.support.api import ref
 from tests.support.scenario.edited_file import edited

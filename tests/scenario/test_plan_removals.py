@@ -5,7 +5,7 @@ import json
 import pytest
 from click.testing import CliRunner
 
-from manager.cli.commands import main
+from copyhold.manager.cli.commands import main
 from tests.scenario.removal.manifests import claim, namespace, once
 from tests.support.scenario.edited_file import edited
 from tests.support.stage import config_map, group

@@ -3,8 +3,8 @@
 import pytest
 from click.testing import CliRunner
 
-from manager.cli.commands import main
-from policy.platforms import PRESETS, detected_preset
+from copyhold.manager.cli.commands import main
+from copyhold.policy.platforms import PRESETS, detected_preset
 from tests.scenario.removal.manifests import binding, claim, confirm, deleted, exists, reports
 from tests.support.api import ref
 from tests.support.stage import VERSION, config_map, group

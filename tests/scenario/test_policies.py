@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.problems import Unavailable
+from copyhold.apis.problems import Unavailable
 from tests.support.api import Manifest, eventually, ref
 from tests.support.faults import Call, Fault, Faulty, fail
 from tests.support.ownership import hold_of, holders, manager_of, marks, owns

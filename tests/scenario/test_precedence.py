@@ -2,9 +2,9 @@
 
 import pytest
 
-from apis.meta import ORIGIN_PREFIX, TAKEN_FROM, TARGET_PREFIX
-from apis.stakater.v2templateinstance import KIND as V2_INSTANCE
-from manager.admission.protection import NAME as PROTECTION
+from copyhold.apis.meta import ORIGIN_PREFIX, TAKEN_FROM, TARGET_PREFIX
+from copyhold.apis.stakater.v2templateinstance import KIND as V2_INSTANCE
+from copyhold.manager.admission.protection import NAME as PROTECTION
 from tests.support.api import eventually, ref
 from tests.support.edits import BINDING, ORPHAN
 from tests.support.ownership import hold_of, holders, manager_of

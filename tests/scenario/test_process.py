@@ -12,8 +12,8 @@ import httpx
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
-from manager.permits.controller.records import list_records
-from manager.telemetry.metrics import CONTENT_TYPE
+from copyhold.manager.permits.controller.records import list_records
+from copyhold.manager.telemetry.metrics import CONTENT_TYPE
 from tests.manager.permits.snapshot.setup import bench
 from tests.support.api import Manifest, eventually, ref
 from tests.support.exchange import Broken

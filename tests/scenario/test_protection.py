@@ -5,7 +5,7 @@
 
 import pytest
 
-from apis.intent import Identity
+from copyhold.apis.intent import Identity
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.ownership import hold_of, holders, marks
 from tests.support.policies import refused

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from manager.app.instrumentation import plural_of
-from manager.kube.retries import PAGE_RETRIES
+from copyhold.manager.app.instrumentation import plural_of
+from copyhold.manager.kube.retries import PAGE_RETRIES
 from tests.support.api import eventually
 from tests.support.fault_proxy import Fault, FaultProxy, first, is_watch
 from tests.support.permit_requests import SERVING
@@ -102,7 +102,7 @@ def test_a_command_retries_a_429_and_shows_a_warning_once(place: Place, proxy: F
     throttle = first(3, Fault(429, headers="Retry-After: 0\r\n"))
     proxy.rule = lambda sent: throttle(sent) or Fault(headers='Warning: 299 - "this cluster is old"\r\n')
     kubeconfig = place.kubeconfig(server=proxy.url, token=place.server.access.token)
-    command = tethered(sys.executable, "-m", "manager.cli", "permit", "list", "--kubeconfig", str(kubeconfig))
+    command = tethered(sys.executable, "-m", "copyhold", "permit", "list", "--kubeconfig", str(kubeconfig))
     ended = subprocess.run(command, cwd=ROOT, env=environment(), capture_output=True, text=True, timeout=scaled(60), check=False)
     assert (ended.returncode, proxy.faults) == (0, 3), ended.stderr
     assert ended.stderr.splitlines().count("Warning: this cluster is old") == 1

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 import pytest
 from click.testing import CliRunner, Result
 
-from apis import capsule
-from manager.cli.commands import main
+from copyhold.apis import capsule
+from copyhold.manager.cli.commands import main
 from tests.realserver.access import Access
 from tests.support.api import Manifest, eventually, ref
 from tests.support.capsule import TENANT_CRD, membership

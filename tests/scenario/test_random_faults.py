@@ -14,10 +14,10 @@ from time import monotonic
 
 import pytest
 
-from apis.copyhold.resourcepermit import KIND
-from manager.permits.signing import verify
-from manager.permits.signing.keys import NAME as KEYS
-from manager.permits.signing.keys import public_keys
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.manager.permits.signing import verify
+from copyhold.manager.permits.signing.keys import NAME as KEYS
+from copyhold.manager.permits.signing.keys import public_keys
 from tests.realserver.server import RealServer
 from tests.support.api import Manifest, eventually, ref
 from tests.support.fault_proxy import FaultProxy, at_random

@@ -4,10 +4,10 @@ import asyncio
 
 import pytest
 
-from apis.meta import REQUEST_RECONCILE
-from manager.controller import current_tenancy
-from manager.reconcile import reconciler
-from policy.agenda.requests import HANDLED
+from copyhold.apis.meta import REQUEST_RECONCILE
+from copyhold.manager.controller import current_tenancy
+from copyhold.manager.reconcile import reconciler
+from copyhold.policy.agenda.requests import HANDLED
 from tests.support.api import eventually, ref
 from tests.support.edits import MISSING, OLD, Edits
 from tests.support.lagging_watches import LaggingWatches

@@ -7,8 +7,8 @@ from urllib.parse import urlsplit
 import httpx
 import pytest
 
-from manager.transport.pki import Pair, authority, issue
-from manager.transport.tls import client_context, present
+from copyhold.manager.transport.pki import Pair, authority, issue
+from copyhold.manager.transport.tls import client_context, present
 from tests.manager.kube.auth.setting import DAY, NOW, Setting, client_pair, encoded
 from tests.realserver.server import RealServer
 from tests.support.api import Api, eventually, ref

@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.meta import Ref
+from copyhold.apis.meta import Ref
 from tests.support.api import ref
 from tests.support.edits import BINDING
 from tests.support.printed_rbac import apply_printed, printed_rbac

@@ -4,7 +4,7 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from manager.cli.commands import main
+from copyhold.manager.cli.commands import main
 from tests.support.api import eventually, ref
 from tests.support.edits import BINDING, MISSING, OLD, ORPHAN, OTHER, REFUSED, Edits, claim
 from tests.support.servers import REAL

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from apis.intent import Identity
+from copyhold.apis.intent import Identity
 from tests.scenario.cases.reconciles import item, look_again, target_writes, writes_of_another_look
 from tests.support.api import Api, Manifest, ref
 from tests.support.faults import Call, Fault, Faulty, Send

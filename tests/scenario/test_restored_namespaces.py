@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.intent import Identity
+from copyhold.apis.intent import Identity
 from tests.scenario.cases.reconciles import look_again
 from tests.support import velero
 from tests.support.api import Manifest, eventually, ref

@@ -2,8 +2,8 @@
 
 import pytest
 
-from apis.meta import CONFIRM_PRUNE, TENANT_LABEL
-from manager.app.instrumentation import _share
+from copyhold.apis.meta import CONFIRM_PRUNE, TENANT_LABEL
+from copyhold.manager.app.instrumentation import _share
 from tests.support.api import eventually, ref
 from tests.support.rollouts import CANARY, CHECKED, Rollouts, copy_of, later, running, version
 from tests.support.stage import RBAC, config_map, group
@@ -145,7 +145,7 @@ def test_a_change_of_a_shared_source_is_rolled_out(stage, monkeypatch):
     fleet, manager = running(stage, 3, copy_of(source), canary=CANARY)
     manager.watches_sources()  # a reconcile that has read the old source would repair the deleted target
     with monkeypatch.context() as patch:
-        patch.setattr("manager.controller.triggers.Triggers.source", lambda *_: None)
+        patch.setattr("copyhold.manager.controller.triggers.Triggers.source", lambda *_: None)
         stage.api.merge_patch(source, {"data": {"v": "bad"}}).expect(200)
         stage.api.delete(config_map("app", namespace=fleet.spaces[0])).expect(200)
         shows(stage, fleet.parent, "Progressing", "waiting for 1 target")

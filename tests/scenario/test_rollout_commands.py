@@ -6,15 +6,15 @@ import re
 import pytest
 from click.testing import CliRunner
 
-from apis.copyhold.globaltenantresource import KIND
-from apis.kind import Parent
-from apis.meta import PAUSE_ROLLOUT, RESUME_ROLLOUT
-from apis.problems import Blocked, Gone
-from manager.cli.commands import main
-from manager.cli.common import connect
-from manager.cli.rollout_status import outcome
-from manager.cli.rollout_steer import caught_up, perform
-from policy.rollout.steering import pause, promote
+from copyhold.apis.copyhold.globaltenantresource import KIND
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import PAUSE_ROLLOUT, RESUME_ROLLOUT
+from copyhold.apis.problems import Blocked, Gone
+from copyhold.manager.cli.commands import main
+from copyhold.manager.cli.common import connect
+from copyhold.manager.cli.rollout_status import outcome
+from copyhold.manager.cli.rollout_steer import caught_up, perform
+from copyhold.policy.rollout.steering import pause, promote
 from tests.support.rollouts import Rollouts, later, version
 from tests.support.timeouts import scaled
 from tests.support.workloads import shows

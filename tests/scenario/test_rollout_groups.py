@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.meta import PAUSE_ROLLOUT
+from copyhold.apis.meta import PAUSE_ROLLOUT
 from tests.support.api import Manifest, eventually
 from tests.support.rollouts import later, running, version
 from tests.support.stage import Stage, config_map, group

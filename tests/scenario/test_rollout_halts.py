@@ -4,7 +4,7 @@ from base64 import b64decode
 
 import pytest
 
-from apis.meta import TENANT_LABEL
+from copyhold.apis.meta import TENANT_LABEL
 from tests.support.api import eventually, ref
 from tests.support.rollouts import CANARY, Rollouts, later, running, version
 from tests.support.stage import RBAC, config_map, group

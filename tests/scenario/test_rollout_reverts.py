@@ -5,8 +5,8 @@ import json
 import pytest
 from click.testing import CliRunner
 
-from apis.meta import PAUSE_ROLLOUT
-from manager.cli.commands import main
+from copyhold.apis.meta import PAUSE_ROLLOUT
+from copyhold.manager.cli.commands import main
 from tests.support.api import eventually, ref
 from tests.support.rollouts import CANARY, PRODUCTION, copy_of, later, running, version
 from tests.support.stage import RBAC, config_map, group
@@ -70,7 +70,7 @@ def test_a_revert_waits_by_default_and_during_a_pause(stage):
 @pytest.mark.e2e
 @pytest.mark.usefixtures("small_batches")
 def test_the_rest_of_a_partly_reverted_change_waits_for_its_promotion(stage, monkeypatch):
-    monkeypatch.setattr("policy.inventory.layout.INLINE", 1)
+    monkeypatch.setattr("copyhold.policy.inventory.layout.INLINE", 1)
     fleet, manager = gated(stage, version("1"))
     fleet.change(version(BAD_IN_PRODUCTION, NEW))
     halt_in_production(fleet, manager)

@@ -4,7 +4,7 @@ from functools import partial
 
 import pytest
 
-from apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT
+from copyhold.apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT
 from tests.scenario.cases import widgets
 from tests.support.api import eventually
 from tests.support.rollouts import CANARY, Rollouts, copy_of, later, running, tick, version

@@ -185,7 +185,7 @@ def test_reference_may_use_tenant_and_namespace_variables(stage: Stage) -> None:
 @pytest.mark.soak
 def test_all_sources_are_watched_although_they_exceed_the_watch_limit(stage: Stage, monkeypatch: pytest.MonkeyPatch) -> None:
     """Three sources and two watches: the second watch covers all namespaces."""
-    monkeypatch.setattr("manager.controller.source_watches.OWN_WATCHES", 1)
+    monkeypatch.setattr("copyhold.manager.controller.source_watches.OWN_WATCHES", 1)
     manager = stage.manager(streams=2)
     space = stage.namespace("a", stage.tenant("solar", of=stage.mark))
     sources = [stage.create(config_map(name, {"v": "1"}, stage.home)) for name in "xyz"]

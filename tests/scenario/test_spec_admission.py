@@ -8,8 +8,8 @@ from typing import Any, cast
 
 import pytest
 
-from manager.admission.webhooks import EVERYWHERE, PARENTS, TEMPLATES, USUAL
-from manager.permits.webhook.handlers import handlers
+from copyhold.manager.admission.webhooks import EVERYWHERE, PARENTS, TEMPLATES, USUAL
+from copyhold.manager.permits.webhook.handlers import handlers
 from tests.support.admission import ThreadedWebhook, outside
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import LABEL

@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from manager.controller.triggers import Triggers
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Event, Resource
+from copyhold.manager.controller.triggers import Triggers
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Event, Resource
 from tests.support.stage import Stage, config_map, group
 
 
@@ -57,7 +57,7 @@ def test_a_ready_parent_covers_the_tenancy_that_was_created_before_it(
 def test_a_parent_is_created_after_the_triggers_of_the_earlier_tenancy(stage: Stage, monkeypatch: pytest.MonkeyPatch) -> None:
     """A later trigger would start an urgent batch in the first reconcile, and change the order of its writes."""
     triggered: set[str] = set()
-    monkeypatch.setattr("manager.controller.informers.BATCH_DELAY", 0.2)
+    monkeypatch.setattr("copyhold.manager.controller.informers.BATCH_DELAY", 0.2)
     monkeypatch.setattr(
         Triggers, "tenancy_changed", lambda _self, namespaces, tenants, _before: triggered.update(namespaces, tenants)
     )

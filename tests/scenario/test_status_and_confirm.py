@@ -10,12 +10,12 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from click.testing import CliRunner
 
-from apis.kind import Parent, find
-from apis.meta import CONFIRM_PRUNE, GROUP, PROMOTE_ROLLOUT
-from manager.cli.commands import main
-from policy.findings.collect import findings
-from policy.kube.argocd import COMPARE_OPTIONS, INCLUDE_MUTATIONS, TRACKING_ID
-from policy.rbac.generated import MANAGED_BY
+from copyhold.apis.kind import Parent, find
+from copyhold.apis.meta import CONFIRM_PRUNE, GROUP, PROMOTE_ROLLOUT
+from copyhold.manager.cli.commands import main
+from copyhold.policy.findings.collect import findings
+from copyhold.policy.kube.argocd import COMPARE_OPTIONS, INCLUDE_MUTATIONS, TRACKING_ID
+from copyhold.policy.rbac.generated import MANAGED_BY
 from tests.scenario.removal.manifests import CONFIRM, REFUSED, claim, deleted, exists, once, reports
 from tests.support.api import eventually, ref
 from tests.support.library import define, definition
@@ -80,7 +80,7 @@ def test_removals_that_change_during_the_question_are_not_confirmed(stage, user,
         stage.edit(parent, resources=[group(second, policy=CONFIRM)])
         return reports(stage, parent, "PruneBlocked", "keeping 1 old target")
 
-    monkeypatch.setattr("manager.cli.status.confirming.ask", answer)
+    monkeypatch.setattr("copyhold.manager.cli.status.confirming.ask", answer)
     assert "the removals have changed" in user.run(f"confirm gtr/{parent['metadata']['name']}", 1)
     assert exists(stage, first)
 
@@ -214,7 +214,7 @@ def test_a_team_sees_its_own_findings_and_the_kinds_that_are_left_out(stage, use
 def test_a_watch_prints_each_change_until_it_is_interrupted(stage, user, tmp_path):
     name = f"gtr/{withdrawn(stage, config_map('c', namespace=stage.home))['metadata']['name']}"
     log = tmp_path / "output"
-    words = [sys.executable, "-m", "manager.cli", "status", name, "--watch", "-o", "json", "--kubeconfig", user.kubeconfig]
+    words = [sys.executable, "-m", "copyhold", "status", name, "--watch", "-o", "json", "--kubeconfig", user.kubeconfig]
     with log.open("w") as output, subprocess.Popen(words, stdout=output) as process:
         try:
             eventually(lambda: "PruneBlocked" in log.read_text())

@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-from apis.problems import Forbidden, Invalid, Problem, Unavailable
-from apis.reasons import Reason
+from copyhold.apis.problems import Forbidden, Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import RunningController
 from tests.support.stage import VERSION, Stage, config_map, group

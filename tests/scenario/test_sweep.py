@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 import uvloop
 
-from manager.render.pool import Renderer
+from copyhold.manager.render.pool import Renderer
 from tests.realserver.access import Access
 from tests.support.api import Api
 from tests.support.controller import options

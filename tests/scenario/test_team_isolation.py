@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.meta import CONFIRM_PRUNE
+from copyhold.apis.meta import CONFIRM_PRUNE
 from tests.scenario.removal.manifests import claim, confirm, deleted, exists, reports
 from tests.support.api import eventually, ref
 from tests.support.item_rollouts import binding, edit
@@ -18,7 +18,7 @@ def reasons(stage, parent, name):
 
 @pytest.mark.e2e
 def test_the_data_of_deleted_items_keeps_no_leaver_before_or_after_its_confirmation(stage, monkeypatch):
-    monkeypatch.setattr("policy.removal.budget.FLOOR", 2)
+    monkeypatch.setattr("copyhold.policy.removal.budget.FLOOR", 2)
     a, b = (stage.namespace(name) for name in "ab")
     items = [item(stage, name, a) for name in "wxyz"]
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.intent import Identity
+from copyhold.apis.intent import Identity
 from tests.support.api import Manifest, eventually
 from tests.support.policies import refused
 from tests.support.stage import Stage, config_map, group

@@ -6,9 +6,9 @@ from typing import Any, cast
 
 import pytest
 
-from apis.problems import Expired
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Applied, Event, Resource
+from copyhold.apis.problems import Expired
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Applied, Event, Resource
 from tests.scenario.cases.reconciles import OPEN
 from tests.support.api import Manifest
 from tests.support.stage import Stage, config_map, group

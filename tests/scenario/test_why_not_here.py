@@ -7,9 +7,9 @@ from unittest.mock import AsyncMock
 import pytest
 from click.testing import CliRunner
 
-from manager.cli.commands import main
-from manager.client.overview import controller_health
-from manager.client.overview.controller_health import ControllerHealth, Health
+from copyhold.manager.cli.commands import main
+from copyhold.manager.client.overview import controller_health
+from copyhold.manager.client.overview.controller_health import ControllerHealth, Health
 from tests.support.api import eventually, ref
 from tests.support.rbac import allowed
 from tests.support.shared_console import sharing

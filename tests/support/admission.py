@@ -7,10 +7,10 @@ from datetime import UTC, datetime
 from threading import Thread
 from typing import Any
 
-from apis.meta import GROUP
-from manager.admission.certificates import LocalCertificates
-from manager.admission.server import Handler, Server
-from manager.admission.webhooks import Place, Url, manifests
+from copyhold.apis.meta import GROUP
+from copyhold.manager.admission.certificates import LocalCertificates
+from copyhold.manager.admission.server import Handler, Server
+from copyhold.manager.admission.webhooks import Place, Url, manifests
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.timeouts import scaled
 

@@ -3,17 +3,17 @@
 from dataclasses import replace
 from typing import Any
 
-from apis.instance_keys import OUTPUT_FINALIZER
-from apis.intent import Creation, Deletion, GroupRef, Policy, WriteOptions
-from apis.kind import Parent, find
-from apis.meta import GROUP, MANAGED, PARENT_PREFIX, Manifest, Ref
-from apis.problems import Problem
-from apis.reasons import Reason
-from apis.record import Record
-from policy.plan.decide import Item, Owner
-from policy.plan.ownership.peers import Peer, Precedence, Proof
-from policy.ssa.ownership import Holding, Live
-from policy.ssa.payload import Desired, digest_of
+from copyhold.apis.instance_keys import OUTPUT_FINALIZER
+from copyhold.apis.intent import Creation, Deletion, GroupRef, Policy, WriteOptions
+from copyhold.apis.kind import Parent, find
+from copyhold.apis.meta import GROUP, MANAGED, PARENT_PREFIX, Manifest, Ref
+from copyhold.apis.problems import Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.policy.plan.decide import Item, Owner
+from copyhold.policy.plan.ownership.peers import Peer, Precedence, Proof
+from copyhold.policy.ssa.ownership import Holding, Live
+from copyhold.policy.ssa.payload import Desired, digest_of
 
 ME = "uid-me"
 OTHER = "uid-other"

@@ -2,8 +2,8 @@
 
 from typing import Any
 
-from apis import capsule
-from policy.tenancy import TenantSource
+from copyhold.apis import capsule
+from copyhold.policy.tenancy import TenantSource
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import RunningController
 from tests.support.stage import Stage

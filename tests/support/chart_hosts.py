@@ -9,8 +9,8 @@ from ssl import SSLContext
 
 import pytest
 
-from manager.render.helm.charts import Charts
-from manager.transport.pki import authority, issue, serving
+from copyhold.manager.render.helm.charts import Charts
+from copyhold.manager.transport.pki import authority, issue, serving
 from tests.helm.assets import find as find_3
 from tests.helm4.assets import find as find_4
 from tests.support.charts import Host, Registry, Repository, served

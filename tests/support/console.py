@@ -29,7 +29,7 @@ class Console:
 @contextmanager
 def running(kubeconfig: Path) -> Iterator[Console]:
     """A console that must end with code 0, and must have printed no error."""
-    command = tethered(sys.executable, "-m", "manager.cli", "console", "--kubeconfig", str(kubeconfig))
+    command = tethered(sys.executable, "-m", "copyhold", "console", "--kubeconfig", str(kubeconfig))
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
         try:
             yield Console(process, process.stdout.readline().strip())

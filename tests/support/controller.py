@@ -10,29 +10,29 @@ from urllib.parse import urlsplit
 
 import uvloop
 
-from apis.intent import Identity
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.reasons import Reason
-from manager.app import connect
-from manager.app.inprocess import OffsetClock as Passing
-from manager.app.wiring import WiredController
-from manager.controller.controller import Controller
-from manager.election.elector import NoElection
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Cluster
-from manager.permits.controller.context import PermitObserver, Permits
-from manager.permits.notifications.notifier import SENDER, Notifier
-from manager.permits.signing.keys import Keyring
-from manager.permits.webhook.handlers import template_reader
-from manager.reconcile.context import Observer
-from manager.render.coercion import Schemas
-from manager.render.helm.charts import Charts
-from manager.telemetry.metrics import Metrics
-from manager.transport.client import Client
-from manager.transport.endpoint import Bearer, Endpoint
-from policy.account import Accounts
-from policy.settings import ControllerSettings
+from copyhold.apis.intent import Identity
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.manager.app import connect
+from copyhold.manager.app.inprocess import OffsetClock as Passing
+from copyhold.manager.app.wiring import WiredController
+from copyhold.manager.controller.controller import Controller
+from copyhold.manager.election.elector import NoElection
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.permits.controller.context import PermitObserver, Permits
+from copyhold.manager.permits.notifications.notifier import SENDER, Notifier
+from copyhold.manager.permits.signing.keys import Keyring
+from copyhold.manager.permits.webhook.handlers import template_reader
+from copyhold.manager.reconcile.context import Observer
+from copyhold.manager.render.coercion import Schemas
+from copyhold.manager.render.helm.charts import Charts
+from copyhold.manager.telemetry.metrics import Metrics
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.endpoint import Bearer, Endpoint
+from copyhold.policy.account import Accounts
+from copyhold.policy.settings import ControllerSettings
 from tests.realserver.access import Access
 from tests.support.api import eventually
 from tests.support.rendering import Shared

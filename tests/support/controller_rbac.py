@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from apis.kind import Kind
-from apis.meta import RBAC
+from copyhold.apis.kind import Kind
+from copyhold.apis.meta import RBAC
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.manifests import manifests_in

@@ -4,8 +4,8 @@ from functools import partial
 
 import pytest
 
-from apis.crd import crd
-from apis.kind import EVERY, Kind, kinds
+from copyhold.apis.crd import crd
+from copyhold.apis.kind import EVERY, Kind, kinds
 from tests.support.api import Api, Manifest, Reply, eventually
 
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"

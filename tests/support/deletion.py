@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from apis.problems import Unavailable
+from copyhold.apis.problems import Unavailable
 from tests.support.api import Manifest, eventually
 from tests.support.stage import Stage
 

@@ -2,7 +2,7 @@
 
 import re
 
-from apis.meta import CONFIRM_PRUNE
+from copyhold.apis.meta import CONFIRM_PRUNE
 from tests.support.api import eventually, ref
 from tests.support.stage import RBAC, config_map, group
 

@@ -126,8 +126,8 @@ def _ticking(start: datetime) -> Callable[[], datetime]:
 
 
 async def _serve(folder: Path, port: int, *, durable: bool, ticking: bool, plain: bool) -> None:
-    from manager.embedded.apiserver.http import HOST, ServerConnection
-    from manager.embedded.cluster import Embedded, utc_now  # only the serving process needs them
+    from copyhold.manager.embedded.apiserver.http import HOST, ServerConnection
+    from copyhold.manager.embedded.cluster import Embedded, utc_now  # only the serving process needs them
 
     stopped = asyncio.Event()
     loop = asyncio.get_running_loop()

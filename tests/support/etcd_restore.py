@@ -2,7 +2,7 @@
 
 from functools import partial
 
-from apis.copyhold.resourcepermit import KIND, TRANSITION
+from copyhold.apis.copyhold.resourcepermit import KIND, TRANSITION
 from tests.realserver.server import RealServer
 from tests.support.api import eventually, ref
 from tests.support.exchange import Broken

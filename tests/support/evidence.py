@@ -2,11 +2,11 @@
 
 from collections import defaultdict
 
-from policy.platforms import NO_PRESET
-from policy.record_index import RecordIndex
-from policy.removal.confirm_settings import ConfirmSettings
-from policy.removal.evidence import NO_APPLIES, Applies, Evidence, InventoryView, References
-from policy.removal.gates import GATES, judge
+from copyhold.policy.platforms import NO_PRESET
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.removal.confirm_settings import ConfirmSettings
+from copyhold.policy.removal.evidence import NO_APPLIES, Applies, Evidence, InventoryView, References
+from copyhold.policy.removal.gates import GATES, judge
 from tests.support.build import OWNER, parent
 from tests.support.policy.tenancy import WORLD
 from tests.support.pruning import NOW

@@ -1,9 +1,9 @@
 """The scenario of `spec.failSafe`, on a control plane that completes and deletes Jobs."""
 
-from apis.copyhold.resourcepermit import KIND
-from apis.meta import FAIL_SAFE_PREFIX
-from policy.kube.timestamps import parse_time
-from policy.permits.revocation.fail_safe import finished_at
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.meta import FAIL_SAFE_PREFIX
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.permits.revocation.fail_safe import finished_at
 from tests.support.api import eventually, ref
 from tests.support.permit_requests import SERVING, granted, phases
 from tests.support.permits import GLOBAL, role_binding

@@ -16,10 +16,10 @@ from typing import Any
 import pytest
 import uvloop
 
-from manager.app.connect import endpoint
-from manager.client.install.installer import install
-from manager.embedded.apiserver.http import Fault
-from manager.embedded.faults import (
+from copyhold.manager.app.connect import endpoint
+from copyhold.manager.client.install.installer import install
+from copyhold.manager.embedded.apiserver.http import Fault
+from copyhold.manager.embedded.faults import (
     CutAnswer,
     CutStream,
     Delay,
@@ -34,9 +34,9 @@ from manager.embedded.faults import (
     Reborn,
     Strike,
 )
-from manager.embedded.meta.request import Request
-from manager.kube.client import ApiCluster
-from manager.transport.client import Client
+from copyhold.manager.embedded.meta.request import Request
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.transport.client import Client
 from tests.realserver.access import Access
 from tests.support.api import Api, Reply
 from tests.support.lanes import noting

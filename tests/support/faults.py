@@ -18,10 +18,10 @@ from typing import Any
 
 import orjson
 
-from apis.meta import Manifest, text_at
-from apis.problems import Problem, Unavailable
-from manager.kube.client import ApiCluster, Operations
-from manager.kube.interfaces import Actor, Applied, Event, Listing, Resource
+from copyhold.apis.meta import Manifest, text_at
+from copyhold.apis.problems import Problem, Unavailable
+from copyhold.manager.kube.client import ApiCluster, Operations
+from copyhold.manager.kube.interfaces import Actor, Applied, Event, Listing, Resource
 
 READS = frozenset({"get", "list"})
 

@@ -1,5 +1,5 @@
 """Makes every value class refuse an assignment. Import this module before any module that declares one."""
 
-from apis import values
+from copyhold.apis import values
 
 values.FROZEN = True

@@ -10,11 +10,11 @@ from datetime import datetime
 from pathlib import Path
 from typing import Any
 
-from manager.render.gotemplate.errors import TemplateError
-from manager.render.gotemplate.function import Functions
-from manager.render.gotemplate.functions import FUNCTIONS
-from manager.render.gotemplate.template import parse
-from manager.render.gotemplate.value import decoded
+from copyhold.manager.render.gotemplate.errors import TemplateError
+from copyhold.manager.render.gotemplate.function import Functions
+from copyhold.manager.render.gotemplate.functions import FUNCTIONS
+from copyhold.manager.render.gotemplate.template import parse
+from copyhold.manager.render.gotemplate.value import decoded
 
 _POSITION = re.compile(r"^template: test:\d+(:\d+)?: (executing \"(?:[^\"\\]|\\.)*\" at <.*?>: )?", re.DOTALL)
 

@@ -1,8 +1,8 @@
 """Builders for stored Templates of Template Operator and their instances."""
 
-from apis.kind import Parent, find
-from apis.meta import Manifest
-from apis.stakater import LEGACY, V1
+from copyhold.apis.kind import Parent, find
+from copyhold.apis.meta import Manifest
+from copyhold.apis.stakater import LEGACY, V1
 
 SPREADS = {V1: "ClusterTemplateInstance", LEGACY: "TemplateGroupInstance"}
 """The cluster-scoped instance kind of each API group."""

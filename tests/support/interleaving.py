@@ -4,7 +4,7 @@ import asyncio
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from manager.controller.controller import Controller
+from copyhold.manager.controller.controller import Controller
 from tests.support.api import Manifest, eventually, ref
 from tests.support.faults import Call, Fault, Faulty, Send
 from tests.support.stage import PARENTS, Stage

@@ -3,8 +3,8 @@
 from collections.abc import AsyncIterator, Callable
 from typing import Any
 
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Event, Resource
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Event, Resource
 
 Unseen = Callable[[Resource, Event], bool]
 """Whether the watch of this resource omits the event."""

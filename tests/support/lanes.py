@@ -6,7 +6,7 @@ from contextlib import contextmanager
 
 import pytest
 
-from manager.render.pool import Renderer
+from copyhold.manager.render.pool import Renderer
 from tests.support.faults import Once, kill_after, kill_before, lose_answer
 
 FAULTS = [

@@ -1,10 +1,10 @@
 """Computes the rules of `copyhold rbac` without the command, which is too slow for each step of a history."""
 
-from apis.copyhold.group import ResourceGroup
-from manager.dryrun.builtin_kinds import plural
-from manager.dryrun.template_outline import outlined
-from policy.rbac.needs import Outline, ResourceName, RoleScope, needs, read_kinds, written_kinds
-from policy.rbac.permissions import rules
+from copyhold.apis.copyhold.group import ResourceGroup
+from copyhold.manager.dryrun.builtin_kinds import plural
+from copyhold.manager.dryrun.template_outline import outlined
+from copyhold.policy.rbac.needs import Outline, ResourceName, RoleScope, needs, read_kinds, written_kinds
+from copyhold.policy.rbac.permissions import rules
 
 
 def least_rules(resources):

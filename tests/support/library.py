@@ -12,9 +12,9 @@ from unittest.mock import patch
 import yaml
 
 import copyhold
-from manager.kube.discovery import ACCEPT
-from manager.transport.client import Client
-from manager.transport.endpoint import Response
+from copyhold.manager.kube.discovery import ACCEPT
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.endpoint import Response
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.names import fresh
@@ -93,7 +93,7 @@ def intercepted(intercept: Intercept) -> Iterator[None]:
             request = Request(method, path, options.get("query", ""), options.get("headers", ""), options.get("body"))
             return await intercept(request, lambda: Client.request(self, method, path, **options))
 
-    with patch("manager.api.Client", Intercepting):
+    with patch("copyhold.manager.api.Client", Intercepting):
         yield
 
 

@@ -1,6 +1,6 @@
 """A ServiceAccount that loses its binding or is deleted, and a controller for which time passes."""
 
-from apis.intent import Identity
+from copyhold.apis.intent import Identity
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import RunningController
 from tests.support.names import fresh

@@ -4,10 +4,10 @@ from collections.abc import AsyncIterator, Callable
 from copy import deepcopy
 from typing import Any
 
-from apis.meta import Manifest
-from apis.problems import Blocked, Gone, Stale, Unavailable
-from apis.reasons import Reason
-from manager.kube.interfaces import Actor, Applied, Event, Listing, Resource
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Gone, Stale, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.interfaces import Actor, Applied, Event, Listing, Resource
 
 Fault = Callable[[int], str]
 """The fate of a numbered write: "" for success, "refused" if it never arrives, or "lost" if its response is lost."""

@@ -14,7 +14,7 @@ from joserfc import jwt
 from joserfc.jwk import ECKey, KeySet
 from yarl import URL
 
-from manager.transport.proxy import basic
+from copyhold.manager.transport.proxy import basic
 
 CLIENT, SECRET = "console", "the-secret-of-the-client"
 LIFETIME = 600

@@ -2,9 +2,9 @@
 
 from typing import Any
 
-from apis.instance_keys import OUTPUT_FINALIZER, STRICT
-from apis.meta import ACCOUNT_PREFIX, MANAGED, PARENT_PREFIX, Manifest
-from policy.stakater.v2labels import INSTANCE_REF, INSTANCE_UID
+from copyhold.apis.instance_keys import OUTPUT_FINALIZER, STRICT
+from copyhold.apis.meta import ACCOUNT_PREFIX, MANAGED, PARENT_PREFIX, Manifest
+from copyhold.policy.stakater.v2labels import INSTANCE_REF, INSTANCE_UID
 
 ACCOUNT = "system:serviceaccount:copyhold-system:copyhold-templates-v2"
 UID = "uid-1"

@@ -1,6 +1,6 @@
 """Permits for tests with `copyhold run` processes: a template with automatic approval, and requests for it."""
 
-from apis.copyhold.resourcepermit import KIND
+from copyhold.apis.copyhold.resourcepermit import KIND
 from tests.support.api import Manifest, Reply, eventually, ref
 from tests.support.names import fresh
 from tests.support.permits import LOCAL

@@ -12,9 +12,9 @@ from dataclasses import dataclass
 from datetime import timedelta
 from functools import partial
 
-from apis.copyhold.resourcepermit import KIND
-from manager.permits.signing import verify
-from manager.permits.snapshot import secrets
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.manager.permits.signing import verify
+from copyhold.manager.permits.snapshot import secrets
 from tests.support.api import Manifest, Reply, eventually, ref
 from tests.support.controller import Clock
 from tests.support.controller_rbac import NAMESPACE

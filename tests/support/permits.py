@@ -11,15 +11,15 @@ from typing import Any
 
 import uvloop
 
-from apis.copyhold.resourcepermit import KIND
-from manager.admission.certificates import LocalCertificates
-from manager.admission.server import Server
-from manager.admission.webhooks import PERMITS, TEMPLATES, Url
-from manager.kube.client import ApiCluster
-from manager.permits.signing.keys import Keyring
-from manager.permits.webhook.handlers import handlers
-from manager.transport.client import Client
-from policy.platforms import NO_PRESET, Preset
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.manager.admission.certificates import LocalCertificates
+from copyhold.manager.admission.server import Server
+from copyhold.manager.admission.webhooks import PERMITS, TEMPLATES, Url
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.permits.signing.keys import Keyring
+from copyhold.manager.permits.webhook.handlers import handlers
+from copyhold.manager.transport.client import Client
+from copyhold.policy.platforms import NO_PRESET, Preset
 from tests.realserver.access import Access
 from tests.support.admission import HOST, judging, ours
 from tests.support.api import Api, Manifest, Reply, eventually, ref

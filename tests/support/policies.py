@@ -5,9 +5,9 @@ from functools import partial
 
 import pytest
 
-from apis.kind import EVERY, Kind
-from apis.meta import GROUP, PROTECTED, TARGET_PREFIX
-from manager.admission.sync import manifests
+from copyhold.apis.kind import EVERY, Kind
+from copyhold.apis.meta import GROUP, PROTECTED, TARGET_PREFIX
+from copyhold.manager.admission.sync import manifests
 from tests.support.api import Api, Manifest, Reply, eventually, ref
 
 MANAGER_NAMESPACE = "copyhold-system"

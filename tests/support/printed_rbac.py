@@ -6,12 +6,12 @@ from typing import NamedTuple
 import orjson
 from click.testing import CliRunner
 
-from apis.meta import Manifest, Ref
-from manager.cli.commands import main
-from manager.dryrun.files import parse
-from policy.apply.grants import role_of
-from policy.rbac.permissions import WATCH_LABEL
-from policy.rbac.prune_roles import is_prune_role
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.manager.cli.commands import main
+from copyhold.manager.dryrun.files import parse
+from copyhold.policy.apply.grants import role_of
+from copyhold.policy.rbac.permissions import WATCH_LABEL
+from copyhold.policy.rbac.prune_roles import is_prune_role
 from tests.realserver.access import Access
 from tests.support.rbac import in_force
 from tests.support.stage import Stage

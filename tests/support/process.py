@@ -19,6 +19,7 @@ from prometheus_client.parser import text_string_to_metric_families
 
 from tests.realserver.access import ControlPlane
 from tests.support.api import Api, Manifest, eventually, ref
+from tests.support.checkouts import copyhold_in
 from tests.support.controller_rbac import unlimited_base
 from tests.support.manifests import manifests_in
 from tests.support.names import fresh
@@ -140,9 +141,9 @@ def children(pid: int) -> list[int]:
     return [int(child) for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split()]
 
 
-def command(kubeconfig: Path, *options: str) -> list[str]:
+def command(kubeconfig: Path, *options: str, source: Path = ROOT) -> list[str]:
     """The command line of a replica."""
-    return tethered(sys.executable, "-m", "manager.cli", "run", "--kubeconfig", str(kubeconfig), "--log-json", *options)
+    return tethered(*copyhold_in(source), "run", "--kubeconfig", str(kubeconfig), "--log-json", *options)
 
 
 def environment() -> dict[str, str]:
@@ -188,6 +189,7 @@ class Place:
             *("--listen", "127.0.0.1:0", "--identity", name, "--default-service-account", f"{self.home}/{RUNNER}"),
             *(["--may-impersonate=*/*"] if source == ROOT else []),
             *options,
+            source=source,
         )
         with log.open("wb") as out:
             process = subprocess.Popen(
@@ -419,7 +421,7 @@ def failed_start(kubeconfig: Path, *options: str, timeout: float = 60) -> tuple[
 def uninstalled(kubeconfig: Path, *options: str, timeout: float = 60) -> tuple[int, str]:
     """Run `copyhold uninstall`. Returns its exit code and its output."""
     ended = subprocess.run(
-        tethered(sys.executable, "-m", "manager.cli", "uninstall", "--kubeconfig", str(kubeconfig), *options),
+        tethered(sys.executable, "-m", "copyhold", "uninstall", "--kubeconfig", str(kubeconfig), *options),
         cwd=ROOT,
         env=environment(),
         stdin=subprocess.DEVNULL,

@@ -6,23 +6,23 @@ from typing import NamedTuple
 
 import orjson
 
-from apis.intent import Identity
-from apis.kind import Parent
-from apis.meta import GROUP, RBAC, Manifest
-from apis.problems import Forbidden, Problem, Stale
-from manager.embedded.patch.jsonpatch import json_patch, merge_patch
-from manager.kube.interfaces import Applied, Resource
-from manager.library.scheduler import ConditionsOnly, SingleCall
-from manager.reconcile.context import Clock, Observer, ReconcileContext
-from manager.reconcile.planning.index import TargetIndex
-from manager.reconcile.planning.live import resource_of
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.state import ParentState
-from manager.reconcile.storage.inventory import Inventory
-from policy.account import Accounts
-from policy.record_index import RecordIndex
-from policy.settings import ControllerSettings
-from policy.ssa.payload import Desired, payload
+from copyhold.apis.intent import Identity
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import GROUP, RBAC, Manifest
+from copyhold.apis.problems import Forbidden, Problem, Stale
+from copyhold.manager.embedded.patch.jsonpatch import json_patch, merge_patch
+from copyhold.manager.kube.interfaces import Applied, Resource
+from copyhold.manager.library.scheduler import ConditionsOnly, SingleCall
+from copyhold.manager.reconcile.context import Clock, Observer, ReconcileContext
+from copyhold.manager.reconcile.planning.index import TargetIndex
+from copyhold.manager.reconcile.planning.live import resource_of
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.policy.account import Accounts
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.settings import ControllerSettings
+from copyhold.policy.ssa.payload import Desired, payload
 from tests.support.build import OWNER, entry, parent, want
 from tests.support.objects import Objects
 from tests.support.policy.tenancy import WORLD

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from functools import partial
 from itertools import product
 
-from apis.intent import Identity
+from copyhold.apis.intent import Identity
 from tests.support.api import Api, Manifest, eventually, ref
 
 BINDINGS = ("RoleBinding", "ClusterRoleBinding")

@@ -1,8 +1,8 @@
 """Connects Copyhold's own client to a test server."""
 
-from manager.app.connect import endpoint
-from manager.kube.client import ApiCluster
-from manager.transport.client import Client
+from copyhold.manager.app.connect import endpoint
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.transport.client import Client
 from tests.realserver.access import Access
 
 

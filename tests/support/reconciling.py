@@ -5,23 +5,23 @@ from datetime import datetime
 
 import orjson
 
-from apis.kind import Parent
-from apis.meta import RBAC, Manifest
-from apis.problems import Conflict, Invalid, Problem, Stale
-from apis.reasons import Reason
-from manager.apimachinery.meta.schema import Schema
-from manager.apimachinery.meta.status import StatusError
-from manager.embedded.fieldmanager import managed
-from manager.kube.interfaces import Applied, Resource
-from manager.library.scheduler import ConditionsOnly, SingleCall
-from manager.reconcile.context import Result
-from manager.reconcile.planning.live import resource_of
-from manager.reconcile.reconciler import reconcile
-from manager.reconcile.state import ParentState
-from manager.render.coercion import Schemas
-from manager.render.documents import Document
-from policy.settings import ControllerSettings
-from policy.tenancy import tenancy
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import RBAC, Manifest
+from copyhold.apis.problems import Conflict, Invalid, Problem, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.manager.apimachinery.meta.schema import Schema
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.embedded.fieldmanager import managed
+from copyhold.manager.kube.interfaces import Applied, Resource
+from copyhold.manager.library.scheduler import ConditionsOnly, SingleCall
+from copyhold.manager.reconcile.context import Result
+from copyhold.manager.reconcile.planning.live import resource_of
+from copyhold.manager.reconcile.reconciler import reconcile
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.render.coercion import Schemas
+from copyhold.manager.render.documents import Document
+from copyhold.policy.settings import ControllerSettings
+from copyhold.policy.tenancy import tenancy
 from tests.support.build import ME, parent
 from tests.support.policy.tenancy import space, tenant
 from tests.support.pruning import BINDING, NOW, PARENTS, Scene, Targets

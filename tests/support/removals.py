@@ -3,13 +3,13 @@
 from dataclasses import replace
 from typing import NamedTuple
 
-from apis.problems import Invalid
-from apis.reasons import Reason
-from manager.reconcile.planning.live import resource_of
-from manager.reconcile.rendering.desired import Rendering
-from policy.plan.decide import decide
-from policy.plan.order import Plan
-from policy.ssa.ownership import observe
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.reconcile.planning.live import resource_of
+from copyhold.manager.reconcile.rendering.desired import Rendering
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.ssa.ownership import observe
 from tests.support.build import OWNER, item, parent, record, want
 from tests.support.pruning import BINDING, MAP, NOW, Scene, Targets
 from tests.support.stage import group
@@ -76,7 +76,7 @@ class RemovalScene(Scene):
         self.inventories = {}
         self.rendered_units = []
         self.configure(reader=self.cluster, check_create=self.cluster.check_create, records_of=self._records_of)
-        monkeypatch.setattr("manager.reconcile.planning.sample.render", self._render)
+        monkeypatch.setattr("copyhold.manager.reconcile.planning.sample.render", self._render)
 
     async def _records_of(self, other):
         return {recorded.key: recorded for recorded in self.inventories.get(other.uid, ())}

@@ -9,10 +9,10 @@ from typing import Any
 
 import uvloop
 
-from apis.problems import Unavailable
-from manager.render.dispatch import Dispatcher
-from manager.render.pool import Renderer
-from manager.render.wire import WorkerLimits
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.render.dispatch import Dispatcher
+from copyhold.manager.render.pool import Renderer
+from copyhold.manager.render.wire import WorkerLimits
 from tests.support.timeouts import scaled
 
 WORKERS = 2

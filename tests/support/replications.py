@@ -7,10 +7,10 @@ from typing import Any
 import yaml
 from click.testing import CliRunner, Result
 
-from apis import capsule
-from apis.intent import Identity
-from manager.cli.commands import main
-from policy.capsule.replications import manager_prefix
+from copyhold.apis import capsule
+from copyhold.apis.intent import Identity
+from copyhold.manager.cli.commands import main
+from copyhold.policy.capsule.replications import manager_prefix
 from tests.support.api import Manifest, eventually, ref
 from tests.support.capsule import TENANT_CRD
 from tests.support.denying_policy import ADMISSION

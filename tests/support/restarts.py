@@ -8,17 +8,17 @@ from datetime import UTC, datetime
 from time import monotonic
 from typing import Any
 
-from apis.problems import Problem
-from manager.app.wiring import WiredController
-from manager.kube.client import ApiCluster
-from manager.permits.controller.context import Permits
-from manager.permits.signing.keys import Keyring
-from manager.permits.webhook.handlers import template_reader
-from manager.render.coercion import Schemas
-from manager.render.helm.charts import Charts
-from manager.render.pool import Renderer
-from manager.transport.client import Client
-from policy.settings import ControllerSettings
+from copyhold.apis.problems import Problem
+from copyhold.manager.app.wiring import WiredController
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.permits.controller.context import Permits
+from copyhold.manager.permits.signing.keys import Keyring
+from copyhold.manager.permits.webhook.handlers import template_reader
+from copyhold.manager.render.coercion import Schemas
+from copyhold.manager.render.helm.charts import Charts
+from copyhold.manager.render.pool import Renderer
+from copyhold.manager.transport.client import Client
+from copyhold.policy.settings import ControllerSettings
 from tests.realserver.access import Access
 from tests.support.controller import OwnParentsElector, endpoint
 from tests.support.controller_rbac import NAMESPACE

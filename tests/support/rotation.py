@@ -2,7 +2,7 @@
 
 from base64 import b64decode
 
-from apis.meta import RESTART, RESTART_PREFIX
+from copyhold.apis.meta import RESTART, RESTART_PREFIX
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.process import ROOT, manifests_in
 from tests.support.rbac import in_force

@@ -13,13 +13,13 @@ from aiohttp.connector import Connection
 from aiohttp.test_utils import TestServer
 from anyio.from_thread import start_blocking_portal
 
-from manager.client.web.oidc import OidcClient
-from manager.client.web.server import listen, serving_shared
-from manager.client.web.sessions import Sessions
-from manager.client.web.sign_in import SignIn
-from manager.transport import pki
-from manager.transport.endpoint import Endpoint
-from manager.transport.tls import client_context
+from copyhold.manager.client.web.oidc import OidcClient
+from copyhold.manager.client.web.server import listen, serving_shared
+from copyhold.manager.client.web.sessions import Sessions
+from copyhold.manager.client.web.sign_in import SignIn
+from copyhold.manager.transport import pki
+from copyhold.manager.transport.endpoint import Endpoint
+from copyhold.manager.transport.tls import client_context
 from tests.realserver.access import Access
 from tests.support.oidc import CLIENT, FakeProvider, providing
 from tests.support.timeouts import scaled

@@ -7,9 +7,9 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from manager.render.gotemplate.function import TemplateFunction
-from manager.render.gotemplate.functions import FUNCTIONS as BUILTIN
-from manager.render.gotemplate.sprig import FUNCTIONS
+from copyhold.manager.render.gotemplate.function import TemplateFunction
+from copyhold.manager.render.gotemplate.functions import FUNCTIONS as BUILTIN
+from copyhold.manager.render.gotemplate.sprig import FUNCTIONS
 from tests.support.gotemplate import Case, Outcome, ours
 
 FOLDER = Path(__file__).parents[1] / "manager" / "render" / "gotemplate" / "sprig"

@@ -7,11 +7,11 @@ from functools import partial
 from itertools import count
 from typing import Any
 
-from apis.intent import Identity
-from apis.kind import EVERY, parents
-from manager.render.helm.charts import Charts
-from policy.rbac.generated import is_generated
-from policy.settings import ControllerSettings
+from copyhold.apis.intent import Identity
+from copyhold.apis.kind import EVERY, parents
+from copyhold.manager.render.helm.charts import Charts
+from copyhold.policy.rbac.generated import is_generated
+from copyhold.policy.settings import ControllerSettings
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, NotServed, Reply, eventually, ref
 from tests.support.controller import RunningController, options

@@ -9,19 +9,19 @@ from typing import Any
 
 import uvloop
 
-from apis.intent import Family, Identity
-from apis.kind import EVERY, NATIVE
-from apis.meta import Manifest
-from apis.stakater import VERSION
-from manager.admission.certificates import LocalCertificates
-from manager.admission.server import Server
-from manager.admission.webhooks import Url, WebhookScope
-from manager.kube.client import ApiCluster
-from manager.stakater.admission.handlers import handlers
-from manager.stakater.admission.hooks import configurations
-from manager.stakater.families import DROP_IN
-from manager.transport.client import Client
-from policy.account import Accounts
+from copyhold.apis.intent import Family, Identity
+from copyhold.apis.kind import EVERY, NATIVE
+from copyhold.apis.meta import Manifest
+from copyhold.apis.stakater import VERSION
+from copyhold.manager.admission.certificates import LocalCertificates
+from copyhold.manager.admission.server import Server
+from copyhold.manager.admission.webhooks import Url, WebhookScope
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.stakater.admission.handlers import handlers
+from copyhold.manager.stakater.admission.hooks import configurations
+from copyhold.manager.stakater.families import DROP_IN
+from copyhold.manager.transport.client import Client
+from copyhold.policy.account import Accounts
 from tests.realserver.access import Access
 from tests.support.api import eventually, ref
 from tests.support.controller import LABEL, endpoint

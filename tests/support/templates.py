@@ -5,11 +5,11 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any
 
-from apis.intent import Family
-from apis.kind import EVERY
-from apis.stakater import LEGACY, V1, V2, V2_VERSION, VERSION
-from manager.stakater.families import DROP_IN
-from policy.account import Accounts
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import EVERY
+from copyhold.apis.stakater import LEGACY, V1, V2, V2_VERSION, VERSION
+from copyhold.manager.stakater.families import DROP_IN
+from copyhold.policy.account import Accounts
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.controller import RunningController

@@ -12,12 +12,12 @@ from functools import cached_property, partial
 from itertools import count
 from typing import Protocol
 
-from apis.kind import EVERY
-from manager.render.helm.charts import Charts
-from manager.render.pool import Renderer
-from manager.stakater.families import DROP_IN
-from policy.account import Accounts
-from policy.settings import ControllerSettings
+from copyhold.apis.kind import EVERY
+from copyhold.manager.render.helm.charts import Charts
+from copyhold.manager.render.pool import Renderer
+from copyhold.manager.stakater.families import DROP_IN
+from copyhold.policy.account import Accounts
+from copyhold.policy.settings import ControllerSettings
 from tests.realserver.access import Access
 from tests.support.api import Api
 from tests.support.denying_policy import DenyingPolicy

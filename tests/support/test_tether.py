@@ -65,7 +65,7 @@ def test_a_killed_test_run_leaves_no_worker_server_or_controller() -> None:
 
         def started() -> dict[int, str]:
             found = descendants(run.pid)
-            return found if any("manager.cli run" in line for line in found.values()) else {}
+            return found if any("copyhold run" in line for line in found.values()) else {}
 
         try:
             processes = eventually(started, timeout=60)

@@ -6,13 +6,13 @@ from typing import Any
 
 import yaml
 
-from manager.cli.common import in_loop
-from manager.cli.plan_sources import PlanSources, looking
-from manager.client.examples.roles import user_roles
-from manager.client.inspect.plan import plan
-from manager.client.inspect.plan_report import Omission, PlanReport, exit_code
-from policy.settings import assumed_settings
-from policy.tenancy import TenantSource
+from copyhold.manager.cli.common import in_loop
+from copyhold.manager.cli.plan_sources import PlanSources, looking
+from copyhold.manager.client.examples.roles import user_roles
+from copyhold.manager.client.inspect.plan import plan
+from copyhold.manager.client.inspect.plan_report import Omission, PlanReport, exit_code
+from copyhold.policy.settings import assumed_settings
+from copyhold.policy.tenancy import TenantSource
 from tests.support.api import Manifest, ref
 from tests.support.rbac import in_force
 from tests.support.stage import RBAC, Stage

@@ -6,26 +6,26 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from typing import Any, cast
 
-from apis.intent import Identity
-from apis.kind import Parent, find
-from apis.meta import Key, Manifest, Ref
-from apis.problems import Problem
-from apis.stakater import V1, VERSION
-from manager.kube.interfaces import Actor, ClusterReader, Resource
-from manager.reconcile.planning.index import TargetIndex
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.rendering.rendered import RenderedInstance
-from manager.reconcile.rendering.sources import Inputs
-from manager.render.coercion import Schemas
-from manager.render.helm.chart import Release
-from manager.render.helm.charts import Charts
-from manager.render.pool import Renderer
-from manager.stakater.rendering import TemplateSource
-from manager.stakater.v1.rendering import render_instances
-from policy.account import Accounts
-from policy.settings import ControllerSettings
-from policy.substitution import TENANT_LABEL
-from policy.tenancy import Unit, tenancy
+from copyhold.apis.intent import Identity
+from copyhold.apis.kind import Parent, find
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.problems import Problem
+from copyhold.apis.stakater import V1, VERSION
+from copyhold.manager.kube.interfaces import Actor, ClusterReader, Resource
+from copyhold.manager.reconcile.planning.index import TargetIndex
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
+from copyhold.manager.reconcile.rendering.sources import Inputs
+from copyhold.manager.render.coercion import Schemas
+from copyhold.manager.render.helm.chart import Release
+from copyhold.manager.render.helm.charts import Charts
+from copyhold.manager.render.pool import Renderer
+from copyhold.manager.stakater.rendering import TemplateSource
+from copyhold.manager.stakater.v1.rendering import render_instances
+from copyhold.policy.account import Accounts
+from copyhold.policy.settings import ControllerSettings
+from copyhold.policy.substitution import TENANT_LABEL
+from copyhold.policy.tenancy import Unit, tenancy
 from tests.support.objects import Objects
 
 NOW = datetime(2026, 1, 31, 8, tzinfo=UTC)

@@ -8,8 +8,8 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
 
-from apis.meta import GROUP
-from manager.render.helm.charts import Charts
+from copyhold.apis.meta import GROUP
+from copyhold.manager.render.helm.charts import Charts
 from tests.support.api import Manifest, ref
 from tests.support.stage import config_map
 from tests.support.templates import labelled

@@ -7,9 +7,9 @@ from functools import partial
 from math import inf
 from pathlib import Path
 
-from apis.stakater import V2_VERSION
-from manager.render.helm.archives import Archive
-from manager.render.helm.charts import ChartRef, Charts, Release, RepositoryUnreachable
+from copyhold.apis.stakater import V2_VERSION
+from copyhold.manager.render.helm.archives import Archive
+from copyhold.manager.render.helm.charts import ChartRef, Charts, Release, RepositoryUnreachable
 from tests.support.api import Manifest, eventually, ref
 from tests.support.templates import V2
 from tests.support.templatesweep import Place, Step

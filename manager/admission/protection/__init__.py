@@ -18,8 +18,8 @@ One gap remains: a Pod eviction is not a DELETE. The controller recreates the Po
 
 from collections.abc import Sequence
 
-from apis.meta import PARENT_EXTRA, PROTECTED, TARGET_PREFIX
-from manager.admission.policies import (
+from copyhold.apis.meta import PARENT_EXTRA, PROTECTED, TARGET_PREFIX
+from copyhold.manager.admission.policies import (
     IS_MANAGER,
     IS_RESTRICTED,
     NOT_A_PERMIT,
@@ -28,8 +28,18 @@ from manager.admission.policies import (
     ResourceRule,
     labelled,
 )
-from manager.admission.protection import edits, fields, forgery, freezing, messages, owners, precedence, shared, subresources
-from manager.admission.protection.rule import Rule, cel
+from copyhold.manager.admission.protection import (
+    edits,
+    fields,
+    forgery,
+    freezing,
+    messages,
+    owners,
+    precedence,
+    shared,
+    subresources,
+)
+from copyhold.manager.admission.protection.rule import Rule, cel
 
 NAME = "copyhold-protection"
 

@@ -2,11 +2,11 @@
 
 from collections.abc import Sequence
 
-from apis.meta import ACTIVE_UNTIL_PREFIX, FAIL_SAFE_PREFIX, ORIGIN_PREFIX, PARENT_PREFIX
-from manager.admission.placeholders import only_placeholders
-from manager.admission.policies import MAY_DELETE_RECORDS, MAY_WRITE_RECORDS
-from manager.admission.protection.rule import Check, cel
-from manager.admission.protection.shared import (
+from copyhold.apis.meta import ACTIVE_UNTIL_PREFIX, FAIL_SAFE_PREFIX, ORIGIN_PREFIX, PARENT_PREFIX
+from copyhold.manager.admission.placeholders import only_placeholders
+from copyhold.manager.admission.policies import MAY_DELETE_RECORDS, MAY_WRITE_RECORDS
+from copyhold.manager.admission.protection.rule import Check, cel
+from copyhold.manager.admission.protection.shared import (
     ADOPTED_NAMESPACE,
     MANAGERS,
     NEW_ENTRIES,
@@ -18,9 +18,9 @@ from manager.admission.protection.shared import (
     counts,
     keeps_keys,
 )
-from manager.admission.restores import BODY_KEPT, CONTENT_KEPT, NAMES_NEW_RESTORE, restore_name, same
-from policy.ssa.entries import PATCHER
-from policy.ssa.origin import LOCAL_TITLE, PERMIT_TITLE
+from copyhold.manager.admission.restores import BODY_KEPT, CONTENT_KEPT, NAMES_NEW_RESTORE, restore_name, same
+from copyhold.policy.ssa.entries import PATCHER
+from copyhold.policy.ssa.origin import LOCAL_TITLE, PERMIT_TITLE
 
 _KEEPS_FAIL_SAFE = cel(f"""
     object == null

@@ -6,11 +6,11 @@ managers. An update therefore keeps a parent's fields exactly if it keeps that p
 An entry may lose two kinds of field: a list of `mergeLists`, and an empty value that another controller fills.
 """
 
-from apis.copyhold.policy import LIST_DEPTH
-from apis.meta import LISTS_PREFIX
-from manager.admission.placeholders import BLANK_KEYS
-from manager.admission.protection.rule import cel
-from manager.admission.protection.shared import ENTRY_UID, NEW_ENTRIES, OLD_ENTRIES
+from copyhold.apis.copyhold.policy import LIST_DEPTH
+from copyhold.apis.meta import LISTS_PREFIX
+from copyhold.manager.admission.placeholders import BLANK_KEYS
+from copyhold.manager.admission.protection.rule import cel
+from copyhold.manager.admission.protection.shared import ENTRY_UID, NEW_ENTRIES, OLD_ENTRIES
 
 
 def _contains(new: str, old: str, path: str = "''", depth: int = 0) -> str:

@@ -1,11 +1,11 @@
 """The rules `forged-protection` and `forged-parent`, for a request that makes an unprotected object protected."""
 
-from apis.meta import ACTIVE_UNTIL_PREFIX, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, PROTECTED, TARGET_PREFIX
-from manager.admission.policies import MAY_WRITE_RECORDS, labelled
-from manager.admission.protection.rule import Check, cel
-from manager.admission.protection.shared import WATCHED_KINDS
-from manager.admission.restores import RESTORE_REMEDY, SENT_BY_VELERO
-from policy.kube.contents import STORAGE_KINDS
+from copyhold.apis.meta import ACTIVE_UNTIL_PREFIX, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, PROTECTED, TARGET_PREFIX
+from copyhold.manager.admission.policies import MAY_WRITE_RECORDS, labelled
+from copyhold.manager.admission.protection.rule import Check, cel
+from copyhold.manager.admission.protection.shared import WATCHED_KINDS
+from copyhold.manager.admission.restores import RESTORE_REMEDY, SENT_BY_VELERO
+from copyhold.policy.kube.contents import STORAGE_KINDS
 
 _ORIGIN = f"variables.marks[?('{ORIGIN_PREFIX}' + uid)]"
 

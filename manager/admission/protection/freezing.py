@@ -1,8 +1,8 @@
 """The rule `freeze`. A user could otherwise block the parent without changing any of its fields."""
 
-from manager.admission.policies import IS_MANAGER, IS_RESTRICTED, MAY_DELETE_RECORDS, MAY_WRITE_RECORDS
-from manager.admission.protection.rule import Check, cel
-from manager.admission.restores import NAMES_NEW_RESTORE
+from copyhold.manager.admission.policies import IS_MANAGER, IS_RESTRICTED, MAY_DELETE_RECORDS, MAY_WRITE_RECORDS
+from copyhold.manager.admission.protection.rule import Check, cel
+from copyhold.manager.admission.restores import NAMES_NEW_RESTORE
 
 _DATA_KIB = 512
 _ANNOTATIONS_KIB = 128

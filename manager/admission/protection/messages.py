@@ -1,10 +1,10 @@
 """The variables from which the rules build their messages. They never decide whether a request is allowed."""
 
-from apis.intent import Protection
-from apis.meta import ORIGIN_PREFIX
-from manager.admission.protection.rule import cel
-from manager.admission.protection.shared import ENTRY_UID, OLD_ENTRIES, OLD_ORIGIN
-from manager.admission.restores import NAMES_NEW_RESTORE, RESTORE_REMEDY
+from copyhold.apis.intent import Protection
+from copyhold.apis.meta import ORIGIN_PREFIX
+from copyhold.manager.admission.protection.rule import cel
+from copyhold.manager.admission.protection.shared import ENTRY_UID, OLD_ENTRIES, OLD_ORIGIN
+from copyhold.manager.admission.restores import NAMES_NEW_RESTORE, RESTORE_REMEDY
 
 _OBJECT = {
     # ` in namespace solar-dev`, or an empty string.

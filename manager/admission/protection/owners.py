@@ -1,7 +1,7 @@
 """The rule `new-owner`. The garbage collector is exempt from protection, and deletes an object whose owners do not exist."""
 
-from manager.admission.policies import IS_MANAGER, IS_RESTRICTED
-from manager.admission.protection.rule import Check, cel
+from copyhold.manager.admission.policies import IS_MANAGER, IS_RESTRICTED
+from copyhold.manager.admission.protection.rule import Check, cel
 
 NEW_OWNER = Check(
     allows=cel(f"""

@@ -1,9 +1,9 @@
 """The rule `precedence`. The plan of a local parent refuses the same writes, but it may be older than the protection."""
 
-from apis.meta import PARENT_PREFIX
-from manager.admission.policies import IS_RESTRICTED
-from manager.admission.protection.rule import Check, cel
-from manager.admission.protection.shared import PROTECTS_ONLY_FIELDS
+from copyhold.apis.meta import PARENT_PREFIX
+from copyhold.manager.admission.policies import IS_RESTRICTED
+from copyhold.manager.admission.protection.rule import Check, cel
+from copyhold.manager.admission.protection.shared import PROTECTS_ONLY_FIELDS
 
 PRECEDENCE = Check(
     allows=cel(f"""

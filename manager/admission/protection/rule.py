@@ -3,8 +3,8 @@
 from collections.abc import Mapping
 from dataclasses import field
 
-from apis.values import value_class
-from manager.admission.policies import Validation
+from copyhold.apis.values import value_class
+from copyhold.manager.admission.policies import Validation
 
 
 @value_class

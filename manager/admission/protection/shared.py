@@ -3,8 +3,8 @@
 A variable is evaluated at most once for a request. A fragment is copied into each expression that names it.
 """
 
-from apis.intent import Protection
-from apis.meta import (
+from copyhold.apis.intent import Protection
+from copyhold.apis.meta import (
     ACCOUNT_PREFIX,
     GROUP,
     LOCAL_PREFIX,
@@ -15,9 +15,9 @@ from apis.meta import (
     PROTECTED,
     TARGET_PREFIX,
 )
-from manager.admission.policies import IS_MANAGER, labelled
-from manager.admission.protection.rule import cel
-from policy.ssa.origin import LOCAL_TITLE, PERMIT_TITLE
+from copyhold.manager.admission.policies import IS_MANAGER, labelled
+from copyhold.manager.admission.protection.rule import cel
+from copyhold.policy.ssa.origin import LOCAL_TITLE, PERMIT_TITLE
 
 MANAGERS = f"{GROUP}/"
 """The prefix of the field managers of parents."""

@@ -1,8 +1,8 @@
 """The rule `subresource`. Autoscalers and operators need `scale` and `status`, so it protects only Copyhold's metadata."""
 
-from apis.meta import GROUP
-from manager.admission.protection.rule import Check, cel
-from manager.admission.protection.shared import keeps_keys
+from copyhold.apis.meta import GROUP
+from copyhold.manager.admission.protection.rule import Check, cel
+from copyhold.manager.admission.protection.shared import keeps_keys
 
 _IS_COPYHOLD_KEY = f"k.contains('{GROUP}/')"
 

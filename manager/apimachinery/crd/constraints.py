@@ -8,11 +8,11 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from apis.values import value_class
-from manager.apimachinery.crd import formats
-from manager.apimachinery.crd.correlation import Correlation, same
-from manager.apimachinery.crd.quick import fits
-from manager.apimachinery.meta.causes import (
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.crd import formats
+from copyhold.manager.apimachinery.crd.correlation import Correlation, same
+from copyhold.manager.apimachinery.crd.quick import fits
+from copyhold.manager.apimachinery.meta.causes import (
     NOWHERE,
     general,
     invalid,
@@ -24,10 +24,10 @@ from manager.apimachinery.meta.causes import (
     too_many,
     type_invalid,
 )
-from manager.apimachinery.meta.schema import Schema
-from manager.apimachinery.meta.status import Cause
-from policy.cel.error import CelError
-from policy.cel.regex import pattern
+from copyhold.manager.apimachinery.meta.schema import Schema
+from copyhold.manager.apimachinery.meta.status import Cause
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.regex import pattern
 
 INT32 = 2**31 - 1
 INT64 = 2**63 - 1

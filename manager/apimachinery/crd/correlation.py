@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from manager.apimachinery.meta.schema import ListType, Schema
+from copyhold.manager.apimachinery.meta.schema import ListType, Schema
 
 
 class Correlation:

@@ -5,9 +5,22 @@ Source: `SchemaDeclType` in https://github.com/kubernetes/apiserver/blob/master/
 
 from collections.abc import Mapping
 
-from manager.apimachinery.crd.views import METADATA, escaped
-from manager.apimachinery.meta.schema import Schema
-from policy.cel.types import BOOL, BYTES, DOUBLE, DURATION, DYN, INT, STRING, TIMESTAMP, ObjectType, Type, list_of, map_of
+from copyhold.manager.apimachinery.crd.views import METADATA, escaped
+from copyhold.manager.apimachinery.meta.schema import Schema
+from copyhold.policy.cel.types import (
+    BOOL,
+    BYTES,
+    DOUBLE,
+    DURATION,
+    DYN,
+    INT,
+    STRING,
+    TIMESTAMP,
+    ObjectType,
+    Type,
+    list_of,
+    map_of,
+)
 
 SELF = "selfType"  # the type name of `self` in messages, and the prefix of the type names of its fields
 

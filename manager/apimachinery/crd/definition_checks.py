@@ -8,13 +8,13 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 from urllib.parse import urlsplit
 
-from apis.meta import Manifest
-from manager.apimachinery.crd import definition_schema
-from manager.apimachinery.crd.fieldpath import WrongPath, field_path
-from manager.apimachinery.crd.resources import kind_problem
-from manager.apimachinery.kinds.names import label_1035, subdomain
-from manager.apimachinery.meta import gostruct
-from manager.apimachinery.meta.causes import (
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.crd import definition_schema
+from copyhold.manager.apimachinery.crd.fieldpath import WrongPath, field_path
+from copyhold.manager.apimachinery.crd.resources import kind_problem
+from copyhold.manager.apimachinery.kinds.names import label_1035, subdomain
+from copyhold.manager.apimachinery.meta import gostruct
+from copyhold.manager.apimachinery.meta.causes import (
     child,
     duplicate,
     forbidden,
@@ -26,7 +26,7 @@ from manager.apimachinery.meta.causes import (
     required,
     too_many,
 )
-from manager.apimachinery.meta.status import Cause
+from copyhold.manager.apimachinery.meta.status import Cause
 
 APPROVED = "api-approved.kubernetes.io"
 MOST_SELECTABLE = 8

@@ -4,18 +4,18 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import Any
 
-from apis.values import value_class
-from manager.apimachinery.crd import constraints, rules
-from manager.apimachinery.crd.fieldpath import WrongPath, field_path
-from manager.apimachinery.crd.structural import prune, read
-from manager.apimachinery.crd.structure import EMBEDDED, PRESERVE, violations
-from manager.apimachinery.meta import gocel, gostruct
-from manager.apimachinery.meta.causes import child, forbidden, index, invalid, key, not_supported, required
-from manager.apimachinery.meta.schema import Schema
-from manager.apimachinery.meta.status import Cause
-from policy import cel
-from policy.cel.error import CelError
-from policy.cel.types import Type
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.crd import constraints, rules
+from copyhold.manager.apimachinery.crd.fieldpath import WrongPath, field_path
+from copyhold.manager.apimachinery.crd.structural import prune, read
+from copyhold.manager.apimachinery.crd.structure import EMBEDDED, PRESERVE, violations
+from copyhold.manager.apimachinery.meta import gocel, gostruct
+from copyhold.manager.apimachinery.meta.causes import child, forbidden, index, invalid, key, not_supported, required
+from copyhold.manager.apimachinery.meta.schema import Schema
+from copyhold.manager.apimachinery.meta.status import Cause
+from copyhold.policy import cel
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.types import Type
 
 TYPES = ("array", "boolean", "integer", "number", "object", "string")
 REASONS = ("FieldValueDuplicate", "FieldValueForbidden", "FieldValueInvalid", "FieldValueRequired")

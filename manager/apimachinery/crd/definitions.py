@@ -3,12 +3,12 @@
 from collections.abc import Iterable
 from typing import Any
 
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.apimachinery.crd.definition_checks import stored_versions, validate_crd
-from manager.apimachinery.crd.structural import from_crd_version
-from manager.apimachinery.meta.causes import quote
-from manager.apimachinery.meta.served import Served, TableColumn
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.crd.definition_checks import stored_versions, validate_crd
+from copyhold.manager.apimachinery.crd.structural import from_crd_version
+from copyhold.manager.apimachinery.meta.causes import quote
+from copyhold.manager.apimachinery.meta.served import Served, TableColumn
 
 __all__ = ["Naming", "columns_of", "default_crd", "naming", "served_of", "stored_versions", "validate_crd"]
 

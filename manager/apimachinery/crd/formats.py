@@ -8,8 +8,8 @@ from email.utils import parseaddr
 from ipaddress import IPv4Address, IPv6Address, ip_network
 from urllib.parse import urlsplit
 
-from policy.cel.error import CelError
-from policy.cel.times import parse_duration
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.times import parse_duration
 
 
 def known(name: str) -> bool:

@@ -3,9 +3,9 @@
 from functools import lru_cache
 from typing import Any
 
-from manager.apimachinery.meta.causes import child, duplicate, index, invalid, key, to_json
-from manager.apimachinery.meta.schema import ListType, Schema
-from manager.apimachinery.meta.status import Cause
+from copyhold.manager.apimachinery.meta.causes import child, duplicate, index, invalid, key, to_json
+from copyhold.manager.apimachinery.meta.schema import ListType, Schema
+from copyhold.manager.apimachinery.meta.status import Cause
 
 UNKEYED = "must be an object for an array of list-type map"
 

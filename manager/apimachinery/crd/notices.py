@@ -3,11 +3,11 @@
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from apis.meta import Manifest
-from manager.apimachinery.crd import formats
-from manager.apimachinery.kinds.names import qualified
-from manager.apimachinery.meta.causes import quote
-from manager.apimachinery.meta.served import Served
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.crd import formats
+from copyhold.manager.apimachinery.kinds.names import qualified
+from copyhold.manager.apimachinery.meta.causes import quote
+from copyhold.manager.apimachinery.meta.served import Served
 
 DEFINITIONS = "customresourcedefinitions.apiextensions.k8s.io"
 STANDARD = frozenset(("orphan", "foregroundDeletion", "kubernetes"))

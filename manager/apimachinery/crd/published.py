@@ -11,8 +11,8 @@ from typing import Any
 
 import orjson
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds import openapi
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds import openapi
 
 SCOPES = ("Namespaced", "Cluster")
 GROUP, VERSION, KIND, PLURAL = "frame.copyhold.dev", "v1alpha77", "Placeholder", "placeholders"

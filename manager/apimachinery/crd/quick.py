@@ -7,10 +7,10 @@ from collections.abc import Callable, Mapping
 from functools import lru_cache
 from typing import Any
 
-from manager.apimachinery.crd import formats
-from manager.apimachinery.meta.schema import Schema
-from policy.cel.error import CelError
-from policy.cel.regex import pattern
+from copyhold.manager.apimachinery.crd import formats
+from copyhold.manager.apimachinery.meta.schema import Schema
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.regex import pattern
 
 type Test = Callable[[Any], bool]
 

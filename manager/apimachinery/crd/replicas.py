@@ -3,9 +3,9 @@
 from collections.abc import Mapping
 from typing import Any
 
-from apis.meta import Manifest
-from manager.apimachinery.meta.causes import invalid, printed
-from manager.apimachinery.meta.status import Cause
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.meta.causes import invalid, printed
+from copyhold.manager.apimachinery.meta.status import Cause
 
 MOST = 2**31 - 1
 

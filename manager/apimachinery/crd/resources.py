@@ -3,12 +3,12 @@
 from functools import lru_cache
 from typing import Any
 
-from manager.apimachinery.kinds import codec, metadata
-from manager.apimachinery.kinds.codec import Reading
-from manager.apimachinery.kinds.names import label_1035, path_segment
-from manager.apimachinery.meta.causes import child, index, invalid, key, required
-from manager.apimachinery.meta.schema import Schema
-from manager.apimachinery.meta.status import Cause
+from copyhold.manager.apimachinery.kinds import codec, metadata
+from copyhold.manager.apimachinery.kinds.codec import Reading
+from copyhold.manager.apimachinery.kinds.names import label_1035, path_segment
+from copyhold.manager.apimachinery.meta.causes import child, index, invalid, key, required
+from copyhold.manager.apimachinery.meta.schema import Schema
+from copyhold.manager.apimachinery.meta.status import Cause
 
 OBJECT_META = "k8s.io/apimachinery/pkg/apis/meta/v1.ObjectMeta"
 _AROUND = (None, "", "metadata", "metadata")

@@ -5,21 +5,21 @@ from dataclasses import replace
 from functools import lru_cache
 from typing import Any
 
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.apimachinery.crd.correlation import Correlation, by_key, key_of
-from manager.apimachinery.crd.declared import declared
-from manager.apimachinery.crd.fieldpath import field_path
-from manager.apimachinery.crd.views import view
-from manager.apimachinery.meta import gocel
-from manager.apimachinery.meta.causes import NOWHERE, OMITTED, child, duplicate, forbidden, index, invalid, key, required
-from manager.apimachinery.meta.schema import ListType, Schema
-from manager.apimachinery.meta.status import Cause
-from policy import cel
-from policy.cel.budget import LIMIT, Budget
-from policy.cel.error import CelError, Exhausted
-from policy.cel.types import DYN, Type, optional_of
-from policy.cel.values import ABSENT, Optional
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.crd.correlation import Correlation, by_key, key_of
+from copyhold.manager.apimachinery.crd.declared import declared
+from copyhold.manager.apimachinery.crd.fieldpath import field_path
+from copyhold.manager.apimachinery.crd.views import view
+from copyhold.manager.apimachinery.meta import gocel
+from copyhold.manager.apimachinery.meta.causes import NOWHERE, OMITTED, child, duplicate, forbidden, index, invalid, key, required
+from copyhold.manager.apimachinery.meta.schema import ListType, Schema
+from copyhold.manager.apimachinery.meta.status import Cause
+from copyhold.policy import cel
+from copyhold.policy.cel.budget import LIMIT, Budget
+from copyhold.policy.cel.error import CelError, Exhausted
+from copyhold.policy.cel.types import DYN, Type, optional_of
+from copyhold.policy.cel.values import ABSENT, Optional
 
 LONGEST_MESSAGE = 5120  # the maximum bytes of the result of a messageExpression
 TOTAL = 10 * LIMIT  # the budget for all rules of one object, as in Kubernetes

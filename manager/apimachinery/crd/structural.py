@@ -8,16 +8,16 @@ from collections.abc import Mapping, Sequence
 from copy import deepcopy
 from typing import Any
 
-from apis.meta import Manifest
-from manager.apimachinery.crd import constraints, rules
-from manager.apimachinery.crd.correlation import Correlation
-from manager.apimachinery.crd.lists import unique
-from manager.apimachinery.crd.replicas import scaled
-from manager.apimachinery.crd.resources import embedded
-from manager.apimachinery.kinds import openapi
-from manager.apimachinery.meta.causes import NOT_SUPPORTED, NOWHERE, REQUIRED, TOO_LONG, TOO_MANY, TYPE_INVALID, invalid
-from manager.apimachinery.meta.schema import ListType, Schema
-from manager.apimachinery.meta.status import Cause
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.crd import constraints, rules
+from copyhold.manager.apimachinery.crd.correlation import Correlation
+from copyhold.manager.apimachinery.crd.lists import unique
+from copyhold.manager.apimachinery.crd.replicas import scaled
+from copyhold.manager.apimachinery.crd.resources import embedded
+from copyhold.manager.apimachinery.kinds import openapi
+from copyhold.manager.apimachinery.meta.causes import NOT_SUPPORTED, NOWHERE, REQUIRED, TOO_LONG, TOO_MANY, TYPE_INVALID, invalid
+from copyhold.manager.apimachinery.meta.schema import ListType, Schema
+from copyhold.manager.apimachinery.meta.status import Cause
 
 META = ("apiVersion", "kind", "metadata")
 UNCHECKED = (

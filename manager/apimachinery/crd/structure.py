@@ -6,10 +6,10 @@ Source: https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/cust
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from manager.apimachinery.meta.causes import child, forbidden, index, invalid, key, required
-from manager.apimachinery.meta.status import Cause
-from policy.cel.error import CelError
-from policy.cel.regex import pattern
+from copyhold.manager.apimachinery.meta.causes import child, forbidden, index, invalid, key, required
+from copyhold.manager.apimachinery.meta.status import Cause
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.regex import pattern
 
 _INT_OR_STRING = [{"type": "integer"}, {"type": "string"}]
 _JUNCTORS = ("anyOf", "allOf", "oneOf")

@@ -10,10 +10,10 @@ from collections.abc import Callable, Hashable, Mapping, Sequence
 from functools import lru_cache
 from typing import Any
 
-from manager.apimachinery.meta.schema import ListType, Schema
-from policy.cel.error import CelError
-from policy.cel.times import Timestamp, parse_duration, parse_timestamp
-from policy.cel.values import KeyedList, Optional
+from copyhold.manager.apimachinery.meta.schema import ListType, Schema
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.times import Timestamp, parse_duration, parse_timestamp
+from copyhold.policy.cel.values import KeyedList, Optional
 
 _RESERVED = re.compile(
     "true|false|null|in|as|break|const|continue|else|for|function|if|import|let|loop|package|namespace|return|var|void|while"

@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from apis.meta import Manifest
+from copyhold.apis.meta import Manifest
 
 NONE = "<none>"
 UNSET = "<unset>"

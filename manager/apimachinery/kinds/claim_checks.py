@@ -2,11 +2,11 @@
 
 from collections.abc import Iterator
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds import metadata, names, storage_checks, values
-from manager.apimachinery.meta import causes
-from manager.apimachinery.meta.status import Cause
-from policy.kube import quantity
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds import metadata, names, storage_checks, values
+from copyhold.manager.apimachinery.meta import causes
+from copyhold.manager.apimachinery.meta.status import Cause
+from copyhold.policy.kube import quantity
 
 _FIXED = "spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims"
 

@@ -2,8 +2,8 @@
 
 from datetime import datetime
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds import times
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds import times
 
 CLAIM_FINALIZER = "kubernetes.io/pvc-protection"
 VOLUME_FINALIZER = "kubernetes.io/pv-protection"

@@ -15,12 +15,12 @@ from dataclasses import dataclass
 from functools import cache, lru_cache
 from typing import Any, Protocol
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds import times
-from manager.apimachinery.kinds.reading import At, Undecodable, mismatch
-from manager.apimachinery.kinds.reading import Reading as Reading  # callers need both
-from manager.apimachinery.kinds.types import CUSTOM, Field, facts
-from policy.kube import go_base64, quantity
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds import times
+from copyhold.manager.apimachinery.kinds.reading import At, Undecodable, mismatch
+from copyhold.manager.apimachinery.kinds.reading import Reading as Reading  # callers need both
+from copyhold.manager.apimachinery.kinds.types import CUSTOM, Field, facts
+from copyhold.policy.kube import go_base64, quantity
 
 
 class Codec(Protocol):

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import field
 
-from apis.values import value_class
+from copyhold.apis.values import value_class
 
 _MONTHS = ("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec")
 _DAYS = ("sun", "mon", "tue", "wed", "thu", "fri", "sat")

@@ -3,10 +3,10 @@
 from functools import lru_cache
 from typing import Any
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds.codec import codec
-from manager.apimachinery.kinds.reading import Reading, Undecodable
-from manager.apimachinery.meta.schema import Schema
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds.codec import codec
+from copyhold.manager.apimachinery.kinds.reading import Reading, Undecodable
+from copyhold.manager.apimachinery.meta.schema import Schema
 
 _LARGE = 2**63
 OBJECT_META = "k8s.io/apimachinery/pkg/apis/meta/v1.ObjectMeta"

@@ -9,9 +9,9 @@ from copy import deepcopy
 from functools import cache
 from typing import Any
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds.codec import Entries, Pointer, SliceType, StructType, canonical_quantity, codec
-from policy.kube import quantity
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds.codec import Entries, Pointer, SliceType, StructType, canonical_quantity, codec
+from copyhold.policy.kube import quantity
 
 type Setter = Callable[[Any], None]
 type Rule = Mapping[str, Any] | Setter

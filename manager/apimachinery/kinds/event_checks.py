@@ -3,11 +3,11 @@
 from collections.abc import Iterator
 from typing import Any
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds import metadata, names, values
-from manager.apimachinery.meta import causes
-from manager.apimachinery.meta.convert import stored
-from manager.apimachinery.meta.status import Cause
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds import metadata, names, values
+from copyhold.manager.apimachinery.meta import causes
+from copyhold.manager.apimachinery.meta.convert import stored
+from copyhold.manager.apimachinery.meta.status import Cause
 
 _LIMITS = (("reportingInstance", 128), ("action", 128), ("reason", 128))
 _MOST_MESSAGE = 1024

@@ -3,11 +3,11 @@
 from collections.abc import Iterator
 from zoneinfo import available_timezones
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds import cron, metadata, podspec, values
-from manager.apimachinery.kinds.metadata import SELECTOR_ORDER
-from manager.apimachinery.meta import causes
-from manager.apimachinery.meta.status import Cause
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds import cron, metadata, podspec, values
+from copyhold.manager.apimachinery.kinds.metadata import SELECTOR_ORDER
+from copyhold.manager.apimachinery.meta import causes
+from copyhold.manager.apimachinery.meta.status import Cause
 
 _NUMBERS = (
     "parallelism",

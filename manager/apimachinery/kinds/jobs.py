@@ -2,7 +2,7 @@
 
 from datetime import datetime
 
-from apis.meta import Manifest
+from copyhold.apis.meta import Manifest
 
 _UID = "batch.kubernetes.io/controller-uid"
 

@@ -5,10 +5,10 @@ from dataclasses import field
 from datetime import datetime
 from typing import Any
 
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.apimachinery.kinds import names
-from manager.apimachinery.meta.status import Cause
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.kinds import names
+from copyhold.manager.apimachinery.meta.status import Cause
 
 type Make = Callable[[Manifest, datetime], None]
 """Modifies a copy of a new object before validation."""

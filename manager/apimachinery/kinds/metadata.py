@@ -3,10 +3,10 @@
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from apis.meta import Manifest, split_api_version
-from manager.apimachinery.kinds import names
-from manager.apimachinery.meta import causes
-from manager.apimachinery.meta.status import Cause
+from copyhold.apis.meta import Manifest, split_api_version
+from copyhold.manager.apimachinery.kinds import names
+from copyhold.manager.apimachinery.meta import causes
+from copyhold.manager.apimachinery.meta.status import Cause
 
 MOST_ANNOTATIONS = 256 * 1024
 MOST_MANAGER = 128

@@ -2,8 +2,8 @@
 
 from collections.abc import Sequence
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds.cells import NONE, UNKNOWN, at
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds.cells import NONE, UNKNOWN, at
 
 _MOST = 2
 _FIELDS = {

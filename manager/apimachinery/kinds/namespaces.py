@@ -3,10 +3,10 @@
 from collections.abc import Iterator
 from datetime import datetime
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds import names
-from manager.apimachinery.meta import causes
-from manager.apimachinery.meta.status import Cause
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds import names
+from copyhold.manager.apimachinery.meta import causes
+from copyhold.manager.apimachinery.meta.status import Cause
 
 FINALIZER = "kubernetes"
 NAME_LABEL = "kubernetes.io/metadata.name"

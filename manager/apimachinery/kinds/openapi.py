@@ -12,9 +12,9 @@ from typing import Any
 
 import orjson
 
-from apis.meta import Manifest
-from manager.apimachinery.meta.schema import ListType, Schema
-from manager.apimachinery.meta.served import Served, TableColumn
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.meta.schema import ListType, Schema
+from copyhold.manager.apimachinery.meta.served import Served, TableColumn
 
 DATA = Path(__file__).parent.with_name("data")
 SUFFIX = ".json.z"

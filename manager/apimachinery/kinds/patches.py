@@ -4,8 +4,8 @@ from typing import Any
 
 import orjson
 
-from apis.meta import Manifest
-from manager.apimachinery.meta import causes
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.meta import causes
 
 _METADATA = (
     "name",

@@ -11,10 +11,10 @@
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any
 
-from apis.meta import Manifest
-from manager.apimachinery.meta.status import ObjectName, StatusError, forbidden
-from policy.kube import quantity
-from policy.kube.quantity import Quantity
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.meta.status import ObjectName, StatusError, forbidden
+from copyhold.policy.kube import quantity
+from copyhold.policy.kube.quantity import Quantity
 
 type Others = Callable[[str], Iterable[Manifest]]
 """All stored objects of a resource (`limitranges`, `priorityclasses.scheduling.k8s.io`)."""

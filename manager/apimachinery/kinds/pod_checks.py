@@ -2,10 +2,10 @@
 
 from collections.abc import Iterator
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds import metadata, podspec
-from manager.apimachinery.meta import causes
-from manager.apimachinery.meta.status import Cause
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds import metadata, podspec
+from copyhold.manager.apimachinery.meta import causes
+from copyhold.manager.apimachinery.meta.status import Cause
 
 _CHANGEABLE = (
     "`spec.containers[*].image`",

@@ -4,10 +4,10 @@ from collections.abc import Sequence
 from datetime import datetime
 from typing import Any, NamedTuple
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds import cells
-from manager.apimachinery.kinds.cells import NONE, at, text
-from manager.apimachinery.kinds.tables import age
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds import cells
+from copyhold.manager.apimachinery.kinds.cells import NONE, at, text
+from copyhold.manager.apimachinery.kinds.tables import age
 
 GATED = "SchedulingGated"
 UNREACHABLE = "NodeLost"

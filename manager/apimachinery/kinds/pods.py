@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from datetime import datetime
 from typing import Any
 
-from apis.meta import Manifest
-from policy.kube import quantity
+from copyhold.apis.meta import Manifest
+from copyhold.policy.kube import quantity
 
 _COMPUTE = ("cpu", "memory")
 _NODE_TAINTS = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")

@@ -2,10 +2,10 @@
 
 from collections.abc import Iterator
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds import metadata, names, values
-from manager.apimachinery.meta import causes
-from manager.apimachinery.meta.status import Cause
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds import metadata, names, values
+from copyhold.manager.apimachinery.meta import causes
+from copyhold.manager.apimachinery.meta.status import Cause
 
 GROUP = "rbac.authorization.k8s.io"
 _KINDS = ("ServiceAccount", "User", "Group")

@@ -7,13 +7,13 @@ from collections.abc import Mapping, Sequence
 from datetime import datetime
 from typing import Any
 
-from apis.meta import Manifest, split_api_version
-from manager.apimachinery.kinds import cells
-from manager.apimachinery.kinds.cells import NONE, UNKNOWN, UNSET, at, count, selector, text
-from manager.apimachinery.kinds.kind import Row
-from manager.apimachinery.kinds.metric_cells import metrics
-from manager.apimachinery.kinds.pod_row import pod
-from manager.apimachinery.kinds.tables import age, duration, plain, seconds_between
+from copyhold.apis.meta import Manifest, split_api_version
+from copyhold.manager.apimachinery.kinds import cells
+from copyhold.manager.apimachinery.kinds.cells import NONE, UNKNOWN, UNSET, at, count, selector, text
+from copyhold.manager.apimachinery.kinds.kind import Row
+from copyhold.manager.apimachinery.kinds.metric_cells import metrics
+from copyhold.manager.apimachinery.kinds.pod_row import pod
+from copyhold.manager.apimachinery.kinds.tables import age, duration, plain, seconds_between
 
 _MOST_HOSTS = 3
 

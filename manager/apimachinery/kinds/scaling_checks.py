@@ -2,11 +2,11 @@
 
 from collections.abc import Iterator
 
-from apis.meta import Manifest, split_api_version
-from manager.apimachinery.kinds import metadata, names, values
-from manager.apimachinery.meta import causes
-from manager.apimachinery.meta.status import Cause
-from policy.kube import quantity
+from copyhold.apis.meta import Manifest, split_api_version
+from copyhold.manager.apimachinery.kinds import metadata, names, values
+from copyhold.manager.apimachinery.meta import causes
+from copyhold.manager.apimachinery.meta.status import Cause
+from copyhold.policy.kube import quantity
 
 _SOURCES = {
     "ContainerResource": "containerResource",

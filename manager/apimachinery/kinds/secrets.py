@@ -4,11 +4,11 @@ import base64
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds import metadata, names
-from manager.apimachinery.meta import causes
-from manager.apimachinery.meta.status import Cause
-from policy.kube.go_json import fault
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds import metadata, names
+from copyhold.manager.apimachinery.meta import causes
+from copyhold.manager.apimachinery.meta.status import Cause
+from copyhold.policy.kube.go_json import fault
 
 MOST_DATA = 1024 * 1024
 """The maximum total bytes of the values of a Secret or ConfigMap."""

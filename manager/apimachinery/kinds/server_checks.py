@@ -4,10 +4,10 @@ from collections.abc import Iterator
 from typing import Any
 from urllib.parse import urlsplit
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds import metadata, names, values
-from manager.apimachinery.meta import causes
-from manager.apimachinery.meta.status import Cause
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds import metadata, names, values
+from copyhold.manager.apimachinery.meta import causes
+from copyhold.manager.apimachinery.meta.status import Cause
 
 _OPERATIONS = ("*", "CONNECT", "CREATE", "DELETE", "UPDATE")
 _SCOPES = ("*", "Cluster", "Namespaced")

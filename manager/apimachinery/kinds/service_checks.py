@@ -3,10 +3,10 @@
 from collections.abc import Iterator
 from typing import Any
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds import metadata, names, services, values
-from manager.apimachinery.meta import causes
-from manager.apimachinery.meta.status import Cause
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds import metadata, names, services, values
+from copyhold.manager.apimachinery.meta import causes
+from copyhold.manager.apimachinery.meta.status import Cause
 
 _TYPES = ("ClusterIP", "ExternalName", "LoadBalancer", "NodePort")
 _POLICIES = ("Cluster", "Local")

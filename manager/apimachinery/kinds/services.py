@@ -7,9 +7,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from datetime import datetime
 from ipaddress import IPv4Address, IPv4Network
 
-from apis.meta import Manifest
-from manager.apimachinery.meta import causes
-from manager.apimachinery.meta.status import Cause, ObjectName, invalid
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.meta import causes
+from copyhold.manager.apimachinery.meta.status import Cause, ObjectName, invalid
 
 ADDRESSES = IPv4Network("10.0.0.0/16")
 FIRST_ADDRESS = 10

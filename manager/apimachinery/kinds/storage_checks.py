@@ -3,11 +3,11 @@
 from collections.abc import Iterator
 from typing import Any
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds import metadata, names, values
-from manager.apimachinery.meta import causes
-from manager.apimachinery.meta.status import Cause
-from policy.kube import quantity
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds import metadata, names, values
+from copyhold.manager.apimachinery.meta import causes
+from copyhold.manager.apimachinery.meta.status import Cause
+from copyhold.policy.kube import quantity
 
 MODES = ("ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod")
 VOLUME_MODES = ("Block", "Filesystem")

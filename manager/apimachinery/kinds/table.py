@@ -1,6 +1,6 @@
 """The table of built-in kinds that need special handling, with one `BuiltinKind` for each."""
 
-from manager.apimachinery.kinds import (
+from copyhold.manager.apimachinery.kinds import (
     accounts,
     apiservices,
     claim_checks,
@@ -28,7 +28,7 @@ from manager.apimachinery.kinds import (
     workload_checks,
     workloads,
 )
-from manager.apimachinery.kinds.kind import ALL_METADATA, BuiltinKind, unchecked
+from copyhold.manager.apimachinery.kinds.kind import ALL_METADATA, BuiltinKind, unchecked
 
 _SPEC = ("spec",)
 _EVENT = ("kind", "namespace", "name", "uid", "apiVersion", "resourceVersion", "fieldPath")

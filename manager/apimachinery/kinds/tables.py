@@ -4,11 +4,11 @@ from collections.abc import Sequence
 from datetime import datetime
 from typing import Any
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds import times
-from manager.apimachinery.meta import causes
-from manager.apimachinery.meta.served import TableColumn
-from policy.kube import jsonpath
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds import times
+from copyhold.manager.apimachinery.meta import causes
+from copyhold.manager.apimachinery.meta.served import TableColumn
+from copyhold.policy.kube import jsonpath
 
 UNKNOWN = "<unknown>"
 NONE = "<none>"

@@ -13,7 +13,7 @@ from typing import Any
 
 import orjson
 
-from apis.values import value_class
+from copyhold.apis.values import value_class
 
 FILE = Path(__file__).parent.with_name("data") / "gotypes.z"
 

@@ -5,13 +5,13 @@ from collections.abc import Iterable, Iterator, Mapping
 from ipaddress import ip_address, ip_network
 from typing import Any
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds import names
-from manager.apimachinery.kinds.metadata import NOT_NEGATIVE
-from manager.apimachinery.meta import causes
-from manager.apimachinery.meta.status import Cause
-from policy.kube import quantity
-from policy.kube.quantity import Quantity
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds import names
+from copyhold.manager.apimachinery.kinds.metadata import NOT_NEGATIVE
+from copyhold.manager.apimachinery.meta import causes
+from copyhold.manager.apimachinery.meta.status import Cause
+from copyhold.policy.kube import quantity
+from copyhold.policy.kube.quantity import Quantity
 
 PROTOCOLS = ("SCTP", "TCP", "UDP")
 _PORTS = range(1, 65536)

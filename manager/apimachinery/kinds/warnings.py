@@ -6,10 +6,10 @@ As on the real server, an update repeats most warnings only if the template has 
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds import names
-from manager.apimachinery.meta import causes
-from policy.kube import quantity
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds import names
+from copyhold.manager.apimachinery.meta import causes
+from copyhold.policy.kube import quantity
 
 type Warn = Callable[[Manifest], Iterator[str]]
 

@@ -3,13 +3,13 @@
 from collections.abc import Collection, Iterator
 from typing import Any
 
-from apis.meta import Manifest
-from apis.selector import Selector
-from manager.apimachinery.kinds import claim_checks, metadata, names, podspec, values
-from manager.apimachinery.kinds.metadata import SELECTOR_ORDER
-from manager.apimachinery.meta import causes
-from manager.apimachinery.meta.label_selector import selects
-from manager.apimachinery.meta.status import Cause
+from copyhold.apis.meta import Manifest
+from copyhold.apis.selector import Selector
+from copyhold.manager.apimachinery.kinds import claim_checks, metadata, names, podspec, values
+from copyhold.manager.apimachinery.kinds.metadata import SELECTOR_ORDER
+from copyhold.manager.apimachinery.meta import causes
+from copyhold.manager.apimachinery.meta.label_selector import selects
+from copyhold.manager.apimachinery.meta.status import Cause
 
 _NO_MATCH = "`selector` does not match template `labels`"
 

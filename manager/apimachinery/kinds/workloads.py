@@ -2,8 +2,8 @@
 
 from datetime import datetime
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds.defaults import TEMPLATE_GENERATION
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds.defaults import TEMPLATE_GENERATION
 
 
 def make_daemon_set(daemon_set: Manifest, now: datetime) -> None:

@@ -3,8 +3,8 @@
 from collections.abc import Mapping
 from dataclasses import field
 
-from apis.meta import Manifest
-from apis.values import value_class
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
 
 ACCOUNT_PREFIX = "system:serviceaccount:"
 AUTHENTICATED = "system:authenticated"

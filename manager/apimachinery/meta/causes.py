@@ -4,8 +4,8 @@ import json
 from collections.abc import Iterable
 from typing import Any
 
-from manager.apimachinery.meta.gostruct import Struct
-from manager.apimachinery.meta.status import Cause
+from copyhold.manager.apimachinery.meta.gostruct import Struct
+from copyhold.manager.apimachinery.meta.status import Cause
 
 INVALID = "FieldValueInvalid"
 TYPE_INVALID = "FieldValueTypeInvalid"

@@ -3,7 +3,7 @@
 https://kubernetes.io/docs/reference/kubernetes-api/cluster-resources/event-v1/
 """
 
-from apis.meta import Manifest
+from copyhold.apis.meta import Manifest
 
 CORE, EVENTS = "v1", "events.k8s.io/v1"
 STORED = {"events.events.k8s.io": "events"}

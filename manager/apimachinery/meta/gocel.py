@@ -7,8 +7,8 @@ that case only the beginning is the same.
 import re
 from collections.abc import Callable, Iterator
 
-from apis.values import value_class
-from policy.cel.error import CelError
+from copyhold.apis.values import value_class
+from copyhold.policy.cel.error import CelError
 
 _TO = "type conversion error from 'string' to '{}'"
 _DURATION, _TIMESTAMP = _TO.format("google.protobuf.Duration"), _TO.format("google.protobuf.Timestamp")

@@ -2,8 +2,8 @@
 
 from collections.abc import Mapping
 
-from apis.meta import Manifest
-from apis.selector import Requirement, Selector
+from copyhold.apis.meta import Manifest
+from copyhold.apis.selector import Requirement, Selector
 
 
 def from_manifest(selector: Manifest) -> Selector:

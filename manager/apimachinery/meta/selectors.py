@@ -8,10 +8,10 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import lru_cache
 from typing import Any
 
-from apis.meta import Manifest
-from apis.selector import Requirement, Selector
-from apis.values import value_class
-from manager.apimachinery.meta.status import StatusError, bad_request
+from copyhold.apis.meta import Manifest
+from copyhold.apis.selector import Requirement, Selector
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.meta.status import StatusError, bad_request
 
 Test = Callable[[Mapping[str, str]], bool]
 """Returns True if the labels match."""

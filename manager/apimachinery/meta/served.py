@@ -3,8 +3,8 @@
 from dataclasses import field
 from typing import Any
 
-from apis.values import value_class
-from manager.apimachinery.meta.schema import ANYTHING, Schema
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.meta.schema import ANYTHING, Schema
 
 
 @value_class

@@ -3,8 +3,8 @@
 from collections.abc import Sequence
 from typing import Any
 
-from apis.meta import Manifest
-from apis.values import value_class
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
 
 UNPROCESSABLE = 422
 

@@ -7,14 +7,23 @@ a kind does not have, is not implemented.
 import re
 from collections.abc import Iterator, Mapping, Sequence
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds import names
-from manager.apimachinery.kinds.metadata import selector
-from manager.apimachinery.meta.causes import child, duplicate, forbidden, index, invalid, not_supported, required, too_many
-from manager.apimachinery.meta.status import Cause
-from manager.apimachinery.policies.expression import CelExpression
-from manager.apimachinery.policies.policy import compile_policy
-from policy.cel.parse import RESERVED
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds import names
+from copyhold.manager.apimachinery.kinds.metadata import selector
+from copyhold.manager.apimachinery.meta.causes import (
+    child,
+    duplicate,
+    forbidden,
+    index,
+    invalid,
+    not_supported,
+    required,
+    too_many,
+)
+from copyhold.manager.apimachinery.meta.status import Cause
+from copyhold.manager.apimachinery.policies.expression import CelExpression
+from copyhold.manager.apimachinery.policies.policy import compile_policy
+from copyhold.policy.cel.parse import RESERVED
 
 FAILURE = ("Fail", "Ignore")
 REASONS = ("Forbidden", "Invalid", "RequestEntityTooLarge")

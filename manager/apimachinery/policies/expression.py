@@ -4,14 +4,14 @@ from collections.abc import Collection, Mapping
 from functools import lru_cache
 from typing import Any
 
-from apis.values import value_class
-from manager.apimachinery.meta import gocel
-from manager.apimachinery.policies.scope import OutOfBudget, VariableScope
-from policy.cel.budget import LIMIT, Budget
-from policy.cel.environment import Environment, default
-from policy.cel.error import CelError, Exhausted
-from policy.cel.program import Program, program
-from policy.cel.types import DYN, Type
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.meta import gocel
+from copyhold.manager.apimachinery.policies.scope import OutOfBudget, VariableScope
+from copyhold.policy.cel.budget import LIMIT, Budget
+from copyhold.policy.cel.environment import Environment, default
+from copyhold.policy.cel.error import CelError, Exhausted
+from copyhold.policy.cel.program import Program, program
+from copyhold.policy.cel.types import DYN, Type
 
 OVER_LIMIT = "operation cancelled: actual cost limit exceeded"
 

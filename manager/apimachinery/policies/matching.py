@@ -2,11 +2,11 @@
 
 from collections.abc import Callable, Mapping, Sequence
 
-from apis.meta import Manifest
-from apis.selector import Selector
-from apis.values import value_class
-from manager.apimachinery.meta.label_selector import from_manifest
-from manager.apimachinery.policies.request import AdmissionRequest, Operation, VersionedKind, VersionedResource
+from copyhold.apis.meta import Manifest
+from copyhold.apis.selector import Selector
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.meta.label_selector import from_manifest
+from copyhold.manager.apimachinery.policies.request import AdmissionRequest, Operation, VersionedKind, VersionedResource
 
 ALL = "*"
 Labels = Mapping[str, str]

@@ -3,14 +3,14 @@
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.apimachinery.policies import structures
-from manager.apimachinery.policies.expression import CelExpression, NoResult, compiled
-from manager.apimachinery.policies.matching import Constraints
-from manager.apimachinery.policies.scope import VARIABLES, OutOfBudget, VariableScope
-from manager.apimachinery.policies.variables import declared
-from policy.cel.types import BOOL, NULL, STRING, Type
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.policies import structures
+from copyhold.manager.apimachinery.policies.expression import CelExpression, NoResult, compiled
+from copyhold.manager.apimachinery.policies.matching import Constraints
+from copyhold.manager.apimachinery.policies.scope import VARIABLES, OutOfBudget, VariableScope
+from copyhold.manager.apimachinery.policies.variables import declared
+from copyhold.policy.cel.types import BOOL, NULL, STRING, Type
 
 BUDGET = 10_000_000
 """The CEL cost limit for all validations of one request, including their variables."""

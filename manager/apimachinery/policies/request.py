@@ -5,10 +5,10 @@ from dataclasses import field
 from enum import StrEnum
 from typing import Any
 
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.apimachinery.meta.attributes import User, user_info
-from manager.apimachinery.meta.status import ObjectName
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.meta.attributes import User, user_info
+from copyhold.manager.apimachinery.meta.status import ObjectName
 
 NAMESPACES = ("", "namespaces")
 

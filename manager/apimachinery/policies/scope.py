@@ -3,8 +3,8 @@
 from collections.abc import Iterator, Mapping
 from typing import Any, Protocol
 
-from manager.apimachinery.meta import gocel
-from policy.cel.error import CelError, Exhausted
+from copyhold.manager.apimachinery.meta import gocel
+from copyhold.policy.cel.error import CelError, Exhausted
 
 VARIABLES = "variables"
 """The prefix of a policy's own variables, as in `variables.x`."""

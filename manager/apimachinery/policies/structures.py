@@ -7,7 +7,7 @@ https://github.com/kubernetes/apiserver/blob/master/pkg/admission/plugin/cel/com
 from collections.abc import Mapping
 from functools import lru_cache
 
-from policy.cel.types import BOOL, DYN, INT, STRING, TIMESTAMP, ObjectType, Type, list_of, map_of
+from copyhold.policy.cel.types import BOOL, DYN, INT, STRING, TIMESTAMP, ObjectType, Type, list_of, map_of
 
 
 def variables(fields: Mapping[str, Type]) -> ObjectType:

@@ -3,13 +3,13 @@
 from collections.abc import Callable, Mapping
 from typing import Any, Protocol
 
-from apis.meta import Manifest
-from manager.apimachinery.meta.attributes import ACCOUNT_PREFIX, AuthDecision, RequestAttributes, User
-from manager.apimachinery.policies.matching import Matched
-from manager.apimachinery.policies.request import AdmissionRequest
-from manager.apimachinery.policies.structures import NAMESPACE, REQUEST
-from policy.cel.ext import authorizer as cel
-from policy.cel.types import DYN, Type
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.meta.attributes import ACCOUNT_PREFIX, AuthDecision, RequestAttributes, User
+from copyhold.manager.apimachinery.policies.matching import Matched
+from copyhold.manager.apimachinery.policies.request import AdmissionRequest
+from copyhold.manager.apimachinery.policies.structures import NAMESPACE, REQUEST
+from copyhold.policy.cel.ext import authorizer as cel
+from copyhold.policy.cel.types import DYN, Type
 
 _ALWAYS: Mapping[str, Type] = {"object": DYN, "oldObject": DYN, "request": REQUEST, "namespaceObject": NAMESPACE}
 _AUTHORIZER = {"authorizer": cel.AUTHORIZER, "authorizer.requestResource": cel.RESOURCE_CHECK}

@@ -2,29 +2,38 @@
 
 from collections.abc import Awaitable, Callable, Sequence
 
-from apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
-from apis.kind import Parent
-from apis.meta import Key
-from apis.problems import Problem
-from apis.reasons import KEPT
-from manager.cli.apply.inputs import in_namespaces, opened, read_files, repeatable
-from manager.cli.apply.options import Options
-from manager.cli.apply.output import exit_code, forecast_lines, grant_lines, object_lines, say_next_step, show, show_outcome, warn
-from manager.cli.apply.question import ask
-from manager.cli.common import Progress, say
-from manager.cli.signals import aborting_on_signals
-from manager.client.apply.change import ChangeSet, check_change, only_widens, plan_change, write_change
-from manager.client.apply.following import reconcile
-from manager.client.apply.naming import with_accounts
-from manager.client.apply.roles import final_roles, narrow, needed_roles, wanted_roles
-from manager.client.apply.session import Forecast, Session
-from manager.client.apply.waiting_permits import waiting_permit_warnings
-from manager.client.inspect import plan_report
-from manager.dryrun.folder import Folder
-from manager.dryrun.manifests import Found
-from policy.apply.grants import Objects, gained, grants_of
-from policy.apply.progress import Outcome, State
-from policy.rbac.needs import RoleScope
+from copyhold.apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Problem
+from copyhold.apis.reasons import KEPT
+from copyhold.manager.cli.apply.inputs import in_namespaces, opened, read_files, repeatable
+from copyhold.manager.cli.apply.options import Options
+from copyhold.manager.cli.apply.output import (
+    exit_code,
+    forecast_lines,
+    grant_lines,
+    object_lines,
+    say_next_step,
+    show,
+    show_outcome,
+    warn,
+)
+from copyhold.manager.cli.apply.question import ask
+from copyhold.manager.cli.common import Progress, say
+from copyhold.manager.cli.signals import aborting_on_signals
+from copyhold.manager.client.apply.change import ChangeSet, check_change, only_widens, plan_change, write_change
+from copyhold.manager.client.apply.following import reconcile
+from copyhold.manager.client.apply.naming import with_accounts
+from copyhold.manager.client.apply.roles import final_roles, narrow, needed_roles, wanted_roles
+from copyhold.manager.client.apply.session import Forecast, Session
+from copyhold.manager.client.apply.waiting_permits import waiting_permit_warnings
+from copyhold.manager.client.inspect import plan_report
+from copyhold.manager.dryrun.folder import Folder
+from copyhold.manager.dryrun.manifests import Found
+from copyhold.policy.apply.grants import Objects, gained, grants_of
+from copyhold.policy.apply.progress import Outcome, State
+from copyhold.policy.rbac.needs import RoleScope
 
 Review = Callable[[Forecast], Awaitable[Sequence[str]]]
 """Returns further warnings about a plan, or raises the Problem that refuses it."""

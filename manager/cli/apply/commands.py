@@ -7,11 +7,11 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from manager.cli.apply.options import Options, copy_options, files_option, scope_option, shared_options, split_commas
-from manager.cli.common import account, cluster_options, failing_plainly, in_loop, timeout_option
+from copyhold.manager.cli.apply.options import Options, copy_options, files_option, scope_option, shared_options, split_commas
+from copyhold.manager.cli.common import account, cluster_options, failing_plainly, in_loop, timeout_option
 
 if TYPE_CHECKING:
-    from apis.intent import Identity
+    from copyhold.apis.intent import Identity
 
 
 @click.command()
@@ -38,7 +38,7 @@ def apply(paths: tuple[str, ...], **given: Any) -> int:
       2  wrong usage
       3  a parent waits for a user, for example for a promotion
     """
-    from manager.cli.apply.applying import apply_files
+    from copyhold.manager.cli.apply.applying import apply_files
 
     if not paths:
         raise click.UsageError("name a file, as in `copyhold apply -f parent.yaml`")
@@ -72,7 +72,7 @@ def delete(names: tuple[str, ...], paths: tuple[str, ...], keep: bool, ignore_no
       2  wrong usage
       3  the deletion of a target waits for its confirmation
     """
-    from manager.cli.apply.deleting import delete_parents
+    from copyhold.manager.cli.apply.deleting import delete_parents
 
     if bool(names) == bool(paths):
         raise click.UsageError("name either a parent, as in `copyhold delete gtr/baseline`, or a file with -f")
@@ -106,7 +106,7 @@ def reconcile(name: str, **given: Any) -> int:
       2  wrong usage
       3  the resource waits for a user, for example because it is cordoned
     """
-    from manager.cli.apply.reconciling import reconcile_parent
+    from copyhold.manager.cli.apply.reconciling import reconcile_parent
 
     return in_loop(reconcile_parent(name, Options(yes=True, dry_run=False, skip_rbac=True, force=False, **given)))
 
@@ -242,7 +242,7 @@ def copy(
       2  wrong usage
       3  the deletion of copies waits for its confirmation
     """
-    from manager.cli.apply.copying import (
+    from copyhold.manager.cli.apply.copying import (
         NO_NAMESPACES,
         TAKEOVER_IN_GIT,
         check_canaries,
@@ -252,9 +252,9 @@ def copy(
         source_ref,
         source_selector,
     )
-    from manager.cli.apply.inputs import opened
-    from policy.apply.copy_namespaces import NamespaceFlags
-    from policy.apply.copy_parent import CopyRequest
+    from copyhold.manager.cli.apply.inputs import opened
+    from copyhold.policy.apply.copy_namespaces import NamespaceFlags
+    from copyhold.policy.apply.copy_parent import CopyRequest
 
     if to_all and patterns:
         raise click.UsageError(NO_NAMESPACES)

@@ -6,33 +6,33 @@ from functools import partial
 
 import click
 
-from apis.copyhold.globaltenantresource import KIND
-from apis.kind import Parent
-from apis.meta import Manifest, Ref
-from apis.problems import Blocked, Invalid, Problem
-from apis.reasons import Reason
-from apis.selector import Selector
-from manager.apimachinery.kinds import names
-from manager.cli.apply.applying import apply_objects
-from manager.cli.apply.exporting import as_files, export
-from manager.cli.apply.inputs import namespace_of
-from manager.cli.apply.options import Options
-from manager.cli.apply.output import warn
-from manager.cli.common import say
-from manager.client.apply.helm_releases import check_not_released
-from manager.client.apply.session import Forecast, Session
-from manager.client.apply.source_watch import polling_note
-from manager.client.apply.writes import retried
-from manager.client.inspect.plan_report import PlannedTarget
-from manager.common.pacing import gathered
-from manager.dryrun.folder import selector_of
-from manager.dryrun.object_names import named_kinds, named_object
-from manager.dryrun.user_reads import Unreadable
-from manager.reconcile.applying.ssa import resource_for
-from policy.account import resolve_account
-from policy.apply.copy_canary import without_canaries
-from policy.apply.copy_namespaces import is_pattern, namespace_warnings
-from policy.apply.copy_parent import (
+from copyhold.apis.copyhold.globaltenantresource import KIND
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.problems import Blocked, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.selector import Selector
+from copyhold.manager.apimachinery.kinds import names
+from copyhold.manager.cli.apply.applying import apply_objects
+from copyhold.manager.cli.apply.exporting import as_files, export
+from copyhold.manager.cli.apply.inputs import namespace_of
+from copyhold.manager.cli.apply.options import Options
+from copyhold.manager.cli.apply.output import warn
+from copyhold.manager.cli.common import say
+from copyhold.manager.client.apply.helm_releases import check_not_released
+from copyhold.manager.client.apply.session import Forecast, Session
+from copyhold.manager.client.apply.source_watch import polling_note
+from copyhold.manager.client.apply.writes import retried
+from copyhold.manager.client.inspect.plan_report import PlannedTarget
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.dryrun.folder import selector_of
+from copyhold.manager.dryrun.object_names import named_kinds, named_object
+from copyhold.manager.dryrun.user_reads import Unreadable
+from copyhold.manager.reconcile.applying.ssa import resource_for
+from copyhold.policy.account import resolve_account
+from copyhold.policy.apply.copy_canary import without_canaries
+from copyhold.policy.apply.copy_namespaces import is_pattern, namespace_warnings
+from copyhold.policy.apply.copy_parent import (
     CopyRequest,
     can_take_over,
     copy_parent,
@@ -42,13 +42,13 @@ from policy.apply.copy_parent import (
     stated_spec,
     without_takeover,
 )
-from policy.apply.field_managers import FIELD_MANAGER
-from policy.apply.other_copies import Copiers, check_not_copied, copiers, same_source_notes
-from policy.apply.progress import argument
-from policy.copies import copy_of, with_keys
-from policy.plan.decide import Owner, Verb
-from policy.plan.messages.failures import some
-from policy.ssa.payload import is_mark
+from copyhold.policy.apply.field_managers import FIELD_MANAGER
+from copyhold.policy.apply.other_copies import Copiers, check_not_copied, copiers, same_source_notes
+from copyhold.policy.apply.progress import argument
+from copyhold.policy.copies import copy_of, with_keys
+from copyhold.policy.plan.decide import Owner, Verb
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.ssa.payload import is_mark
 
 NO_NAMESPACES = "choose the namespaces either with --to-all, or with --to and --selector"
 

@@ -1,16 +1,25 @@
 """The steps of `copyhold delete`: plan, ask, delete the parents, follow, and delete the roles."""
 
-from apis.kind import Parent
-from apis.problems import Gone
-from manager.cli.apply.inputs import named_parent, opened, read_files, repeatable
-from manager.cli.apply.options import Options
-from manager.cli.apply.output import exit_code, forecast_lines, grant_lines, object_lines, say_next_step, show, show_outcome, warn
-from manager.cli.apply.question import ask
-from manager.cli.common import Progress, say
-from manager.client.apply.change import parents_in
-from manager.client.apply.following import follow
-from manager.client.apply.offers import with_binders
-from manager.client.apply.removal import (
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Gone
+from copyhold.manager.cli.apply.inputs import named_parent, opened, read_files, repeatable
+from copyhold.manager.cli.apply.options import Options
+from copyhold.manager.cli.apply.output import (
+    exit_code,
+    forecast_lines,
+    grant_lines,
+    object_lines,
+    say_next_step,
+    show,
+    show_outcome,
+    warn,
+)
+from copyhold.manager.cli.apply.question import ask
+from copyhold.manager.cli.common import Progress, say
+from copyhold.manager.client.apply.change import parents_in
+from copyhold.manager.client.apply.following import follow
+from copyhold.manager.client.apply.offers import with_binders
+from copyhold.manager.client.apply.removal import (
     Removal,
     check_removal,
     delete_accounts,
@@ -19,14 +28,14 @@ from manager.client.apply.removal import (
     orphan_parent,
     plan_removal,
 )
-from manager.client.apply.roles import delete_roles
-from manager.client.apply.session import Session
-from manager.kube.resources import SERVICE_ACCOUNTS
-from policy.apply.grants import Objects, belongs_to, grants_of
-from policy.apply.progress import State
-from policy.plan.messages.failures import counted, some
-from policy.rbac.generated import is_generated
-from policy.rbac.permissions import BINDINGS
+from copyhold.manager.client.apply.roles import delete_roles
+from copyhold.manager.client.apply.session import Session
+from copyhold.manager.kube.resources import SERVICE_ACCOUNTS
+from copyhold.policy.apply.grants import Objects, belongs_to, grants_of
+from copyhold.policy.apply.progress import State
+from copyhold.policy.plan.messages.failures import counted, some
+from copyhold.policy.rbac.generated import is_generated
+from copyhold.policy.rbac.permissions import BINDINGS
 
 
 async def delete_parents(

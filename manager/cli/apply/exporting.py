@@ -6,20 +6,20 @@ from dataclasses import replace
 
 import click
 
-from apis.kind import Parent
-from apis.problems import Invalid
-from manager.cli.apply.options import Options
-from manager.cli.apply.output import warn
-from manager.cli.plan_sources import PlanSources, looking
-from manager.client.apply.accounts import check_not_for_teams
-from manager.client.apply.session import Session
-from manager.client.inspect.planner import Planner
-from manager.client.inspect.rbac import rbac
-from manager.common.yaml_writer import to_yaml
-from manager.dryrun.folder import Folder
-from manager.dryrun.manifests import Found
-from manager.kube.config import load_server
-from policy.rbac.needs import RoleScope
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Invalid
+from copyhold.manager.cli.apply.options import Options
+from copyhold.manager.cli.apply.output import warn
+from copyhold.manager.cli.plan_sources import PlanSources, looking
+from copyhold.manager.client.apply.accounts import check_not_for_teams
+from copyhold.manager.client.apply.session import Session
+from copyhold.manager.client.inspect.planner import Planner
+from copyhold.manager.client.inspect.rbac import rbac
+from copyhold.manager.common.yaml_writer import to_yaml
+from copyhold.manager.dryrun.folder import Folder
+from copyhold.manager.dryrun.manifests import Found
+from copyhold.manager.kube.config import load_server
+from copyhold.policy.rbac.needs import RoleScope
 
 
 def as_files(parents: Sequence[Parent]) -> list[Found]:

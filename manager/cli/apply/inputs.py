@@ -6,17 +6,17 @@ from contextlib import asynccontextmanager, contextmanager
 
 import structlog
 
-from apis.kind import EVERY, Parent, kinds
-from apis.problems import Invalid, Problem
-from apis.reasons import Reason
-from manager.cli.apply.options import Options
-from manager.cli.common import connect, say
-from manager.cli.outage import server_time, warn_of_outage
-from manager.cli.plan_sources import PlanSources, looking, read_objects, with_custom_namespaces
-from manager.client.apply.session import Session
-from manager.client.inspect.rbac import takes
-from manager.dryrun.manifests import Found
-from manager.kube.config import context_namespace
+from copyhold.apis.kind import EVERY, Parent, kinds
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.cli.apply.options import Options
+from copyhold.manager.cli.common import connect, say
+from copyhold.manager.cli.outage import server_time, warn_of_outage
+from copyhold.manager.cli.plan_sources import PlanSources, looking, read_objects, with_custom_namespaces
+from copyhold.manager.client.apply.session import Session
+from copyhold.manager.client.inspect.rbac import takes
+from copyhold.manager.dryrun.manifests import Found
+from copyhold.manager.kube.config import context_namespace
 
 
 class _WithCluster(PlanSources):

@@ -3,25 +3,25 @@
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from apis.copyhold.duration import extended_seconds
-from apis.kind import Parent
-from apis.values import value_class
-from manager.cli.apply.applying import apply_objects
-from manager.cli.apply.exporting import as_files, export, export_from, without_cluster
-from manager.cli.apply.inputs import namespace_of
-from manager.cli.apply.options import Options
-from manager.cli.apply.output import show, warn
-from manager.cli.common import plain, say
-from manager.cli.plan_output import PlanLine
-from manager.cli.plan_output.targets import row
-from manager.client.apply.offer_checks import check_offer
-from manager.client.apply.session import Forecast, Session
-from manager.client.inspect.planner import Planner
-from manager.dryrun.user_reads import Unreadable
-from policy.apply.field_managers import after_apply
-from policy.apply.live_offer import check_from_offer, edited_fields, offer_in, with_edits, without_old_automation
-from policy.apply.offer import TEMPLATE, Offer, binder_of, offer_binder, offer_template
-from policy.apply.offer_edit import REMOVE, OfferFlags, edited_offer, gains, listed, new_offer
+from copyhold.apis.copyhold.duration import extended_seconds
+from copyhold.apis.kind import Parent
+from copyhold.apis.values import value_class
+from copyhold.manager.cli.apply.applying import apply_objects
+from copyhold.manager.cli.apply.exporting import as_files, export, export_from, without_cluster
+from copyhold.manager.cli.apply.inputs import namespace_of
+from copyhold.manager.cli.apply.options import Options
+from copyhold.manager.cli.apply.output import show, warn
+from copyhold.manager.cli.common import plain, say
+from copyhold.manager.cli.plan_output import PlanLine
+from copyhold.manager.cli.plan_output.targets import row
+from copyhold.manager.client.apply.offer_checks import check_offer
+from copyhold.manager.client.apply.session import Forecast, Session
+from copyhold.manager.client.inspect.planner import Planner
+from copyhold.manager.dryrun.user_reads import Unreadable
+from copyhold.policy.apply.field_managers import after_apply
+from copyhold.policy.apply.live_offer import check_from_offer, edited_fields, offer_in, with_edits, without_old_automation
+from copyhold.policy.apply.offer import TEMPLATE, Offer, binder_of, offer_binder, offer_template
+from copyhold.policy.apply.offer_edit import REMOVE, OfferFlags, edited_offer, gains, listed, new_offer
 
 
 @value_class

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 import click
 
-from manager.cli.common import (
+from copyhold.manager.cli.common import (
     cluster_options,
     connection_options,
     dry_run_option,

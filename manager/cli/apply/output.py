@@ -3,18 +3,18 @@
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import partial
 
-from apis.kind import Parent
-from apis.meta import ACCOUNTS_NAMESPACE, Key
-from manager.cli.common import NEEDS_USER, put, say
-from manager.cli.plan_output import PlanLine, text
-from manager.cli.plan_output.groups import MIN_GROUP, Entry, grouped, shortened
-from manager.cli.plan_output.targets import row
-from manager.client.apply.session import Forecast
-from policy.apply.grants import Grants
-from policy.apply.progress import Outcome, State, argument
-from policy.plan.messages.failures import counted
-from policy.rbac.permissions import Permission, rules
-from policy.removal.confirmations import confirm_command
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE, Key
+from copyhold.manager.cli.common import NEEDS_USER, put, say
+from copyhold.manager.cli.plan_output import PlanLine, text
+from copyhold.manager.cli.plan_output.groups import MIN_GROUP, Entry, grouped, shortened
+from copyhold.manager.cli.plan_output.targets import row
+from copyhold.manager.client.apply.session import Forecast
+from copyhold.policy.apply.grants import Grants
+from copyhold.policy.apply.progress import Outcome, State, argument
+from copyhold.policy.plan.messages.failures import counted
+from copyhold.policy.rbac.permissions import Permission, rules
+from copyhold.policy.removal.confirmations import confirm_command
 
 _STYLES = {State.READY: "green", State.DELETED: "green", State.FAILED: "red", State.NEEDS_USER: "yellow"}
 

@@ -2,7 +2,7 @@
 
 import signal
 
-from manager.cli.common import at_terminal, confirm
+from copyhold.manager.cli.common import at_terminal, confirm
 
 
 def ask(question: str, *, yes: bool) -> bool:

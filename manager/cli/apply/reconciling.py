@@ -1,14 +1,14 @@
 """The steps of `copyhold reconcile`: check the parent, send the request, and report the answer."""
 
-from apis.problems import Gone, Invalid
-from apis.reasons import Reason
-from manager.cli.apply.inputs import named_parent, opened
-from manager.cli.apply.options import Options
-from manager.cli.apply.output import exit_code, say_next_step, show_outcome
-from manager.client.apply.following import reconcile
-from policy.agenda.requests import takes_requests
-from policy.apply.progress import State, cordoned_outcome
-from policy.overview.offers import check_takes_request
+from copyhold.apis.problems import Gone, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.cli.apply.inputs import named_parent, opened
+from copyhold.manager.cli.apply.options import Options
+from copyhold.manager.cli.apply.output import exit_code, say_next_step, show_outcome
+from copyhold.manager.client.apply.following import reconcile
+from copyhold.policy.agenda.requests import takes_requests
+from copyhold.policy.apply.progress import State, cordoned_outcome
+from copyhold.policy.overview.offers import check_takes_request
 
 
 async def reconcile_parent(name: str, options: Options) -> int:

@@ -6,13 +6,13 @@ from typing import TYPE_CHECKING
 
 import click
 
-from apis.problems import Gone
-from manager.cli.common import FILE, in_loop
-from manager.cli.permit.filter_options import filter_options, filters_of
-from manager.cli.permit.options import DONE, Access, Named, everywhere_option, permit_command
+from copyhold.apis.problems import Gone
+from copyhold.manager.cli.common import FILE, in_loop
+from copyhold.manager.cli.permit.filter_options import filter_options, filters_of
+from copyhold.manager.cli.permit.options import DONE, Access, Named, everywhere_option, permit_command
 
 if TYPE_CHECKING:
-    from apis.meta import Manifest
+    from copyhold.apis.meta import Manifest
 
 
 @click.command(cls=Named)
@@ -51,11 +51,11 @@ def activity(
       copyhold permit activity -n shop --since 30d --audit-log audit/
       copyhold permit activity ./archive.jsonl --name incident-7 --audit-log audit.log.gz -o json
     """
-    from manager.cli.permit.activity_report import print_report
-    from manager.cli.permit.activity_review import review
-    from manager.client.permits.activity import access_of, collect
-    from manager.client.permits.audit_log import AuditLog
-    from manager.client.permits.export import STANDARD_INPUT, is_file
+    from copyhold.manager.cli.permit.activity_report import print_report
+    from copyhold.manager.cli.permit.activity_review import review
+    from copyhold.manager.client.permits.activity import access_of, collect
+    from copyhold.manager.client.permits.audit_log import AuditLog
+    from copyhold.manager.client.permits.export import STANDARD_INPUT, is_file
 
     if (permit, *logs).count(STANDARD_INPUT) > 1:
         raise click.UsageError("standard input can be read only once: replace one - with a file")
@@ -73,7 +73,7 @@ def activity(
 
 
 async def _fetch(access: Access, name: str) -> Manifest:
-    from manager.client.permits import records
+    from copyhold.manager.client.permits import records
 
     async with access.connect(needs_controller=False) as connection:
         return await records.fetch(connection, name)
@@ -81,7 +81,7 @@ async def _fetch(access: Access, name: str) -> Manifest:
 
 def _exported(path: str, namespace: str, name: str) -> Manifest:
     """The selected permit of a file. If an archive has several versions of it, this is the one with the longest audit trail."""
-    from manager.client.permits.export import permits_in, read
+    from copyhold.manager.client.permits.export import permits_in, read
 
     named = [each for each in permits_in(read(path)) if name in ("", each["metadata"].get("name"))]
     found = [each for each in named if namespace in ("", each["metadata"].get("namespace"))]

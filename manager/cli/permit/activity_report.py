@@ -6,14 +6,14 @@ from itertools import chain, islice
 import click
 from rich.cells import cell_len
 
-from apis.meta import Manifest
-from manager.cli.common import plain, say, say_warning
-from manager.cli.permit.options import as_json
-from manager.client.permits.activity import Activity
-from manager.client.permits.audit_log import AuditLog
-from manager.permits.status import place_of
-from policy.kube.timestamps import format_time, parse_time
-from policy.permits.audit.activity import Flag, Granted, coverage_gaps
+from copyhold.apis.meta import Manifest
+from copyhold.manager.cli.common import plain, say, say_warning
+from copyhold.manager.cli.permit.options import as_json
+from copyhold.manager.client.permits.activity import Activity
+from copyhold.manager.client.permits.audit_log import AuditLog
+from copyhold.manager.permits.status import place_of
+from copyhold.policy.kube.timestamps import format_time, parse_time
+from copyhold.policy.permits.audit.activity import Flag, Granted, coverage_gaps
 
 COLUMNS = ("TIME", "FLAGS", "USER", "VERB", "RESOURCE", "NAMESPACE", "NAME", "CODE", "VIA")
 _MAX_WIDTH = 64  # a longer cell is printed in full, but does not widen its column

@@ -2,17 +2,17 @@
 
 from dataclasses import replace
 
-from apis.problems import Invalid
-from manager.cli.common import in_loop
-from manager.cli.permit.activity_report import print_reports
-from manager.cli.permit.options import DONE, FAILED, Access
-from manager.cli.permit.report_sources import read_permits
-from manager.client.permits import export
-from manager.client.permits.activity import access_of, collect
-from manager.client.permits.audit_log import AuditLog
-from manager.client.permits.report import RETENTION, Checker
-from manager.permits.status import place_of
-from policy.permits.audit.report import Filters
+from copyhold.apis.problems import Invalid
+from copyhold.manager.cli.common import in_loop
+from copyhold.manager.cli.permit.activity_report import print_reports
+from copyhold.manager.cli.permit.options import DONE, FAILED, Access
+from copyhold.manager.cli.permit.report_sources import read_permits
+from copyhold.manager.client.permits import export
+from copyhold.manager.client.permits.activity import access_of, collect
+from copyhold.manager.client.permits.audit_log import AuditLog
+from copyhold.manager.client.permits.report import RETENTION, Checker
+from copyhold.manager.permits.status import place_of
+from copyhold.policy.permits.audit.report import Filters
 
 
 def review(access: Access, path: str | None, filters: Filters, log: AuditLog, output: str, *, everywhere: bool) -> int:

@@ -2,11 +2,11 @@
 
 from collections.abc import Iterator, Sequence
 
-from apis.copyhold.resourcepermit import TemplateKind
-from apis.meta import Manifest
-from manager.cli.permit.describe import StyledLine, fact
-from manager.client.permits.parameters import SchemaProperty, format_value, parameters
-from manager.client.permits.terms import terms
+from copyhold.apis.copyhold.resourcepermit import TemplateKind
+from copyhold.apis.meta import Manifest
+from copyhold.manager.cli.permit.describe import StyledLine, fact
+from copyhold.manager.client.permits.parameters import SchemaProperty, format_value, parameters
+from copyhold.manager.client.permits.terms import terms
 
 
 def describe_templates(templates: Sequence[Manifest]) -> Iterator[StyledLine]:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 if TYPE_CHECKING:
-    from policy.permits.audit.report import Filters
+    from copyhold.policy.permits.audit.report import Filters
 
 _OPTIONS = (
     click.option("--user", "holder", default="", metavar="USER", help="Only access that this user requested or received."),
@@ -29,7 +29,7 @@ def filter_options(command: Callable[..., Any]) -> Callable[..., Any]:
 
 def filters_of(flags: Mapping[str, str]) -> Filters:
     """The filters for all namespaces."""
-    from policy.permits.audit.report import Filters, parse_period
+    from copyhold.policy.permits.audit.report import Filters, parse_period
 
     try:
         since, until = parse_period(flags["since"], flags["until"], datetime.now(UTC))

@@ -3,12 +3,12 @@
 from collections.abc import Mapping
 from typing import Any
 
-from apis.problems import Blocked, Forbidden, Gone
-from manager.cli.common import say
-from manager.cli.permit.options import program
-from manager.client.permits import client
-from manager.client.permits.catalog import NotListed, offered
-from manager.client.permits.session import Session
+from copyhold.apis.problems import Blocked, Forbidden, Gone
+from copyhold.manager.cli.common import say
+from copyhold.manager.cli.permit.options import program
+from copyhold.manager.client.permits import client
+from copyhold.manager.client.permits.catalog import NotListed, offered
+from copyhold.manager.client.permits.session import Session
 
 _CHECK_NAME = "if the template is global, add --global; otherwise, correct the name or the namespace"
 _CHECK_WEBHOOK = "ask an administrator to check the controller and its webhooks, and then try again"

@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Final
 
-from policy.permits.permissions.grants import ALL, ANYBODY, amounts_to_all
+from copyhold.policy.permits.permissions.grants import ALL, ANYBODY, amounts_to_all
 
 SHOWN: Final = 8
 """The maximum number of entries that a line shows of one list."""

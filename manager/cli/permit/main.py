@@ -2,16 +2,16 @@
 
 import click
 
-from manager.cli.common import Group
-from manager.cli.permit.activity import activity
-from manager.cli.permit.offer import offer
-from manager.cli.permit.options import EXIT_CODES, Named
-from manager.cli.permit.report import report
-from manager.cli.permit.request import extend, request
-from manager.cli.permit.review import approve, deny, expire, retry
-from manager.cli.permit.show import list_, show
-from manager.cli.permit.templates import templates
-from manager.cli.permit.verify import export, verify
+from copyhold.manager.cli.common import Group
+from copyhold.manager.cli.permit.activity import activity
+from copyhold.manager.cli.permit.offer import offer
+from copyhold.manager.cli.permit.options import EXIT_CODES, Named
+from copyhold.manager.cli.permit.report import report
+from copyhold.manager.cli.permit.request import extend, request
+from copyhold.manager.cli.permit.review import approve, deny, expire, retry
+from copyhold.manager.cli.permit.show import list_, show
+from copyhold.manager.cli.permit.templates import templates
+from copyhold.manager.cli.permit.verify import export, verify
 
 
 class _Permits(Group, Named):

@@ -6,23 +6,23 @@ from dataclasses import replace
 
 import click
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Key, Manifest
-from apis.problems import Gone, Problem
-from manager.cli.common import confirm, plain, say
-from manager.cli.outage import error_lines
-from manager.cli.permit import grants
-from manager.cli.permit.options import DONE, FAILED, USAGE, program, warn_once
-from manager.cli.permit.table import table
-from manager.client.permits import client, records
-from manager.client.permits.identity import preset_for
-from manager.client.permits.session import Session
-from manager.client.permits.transition import request_transition
-from manager.client.permits.watch import watch_until
-from manager.permits.status import obstacle, phase_of, place_of, status_of
-from policy.permits.audit.ending import ending_of
-from policy.permits.phases.schedule import ENDED, active_of, holds
-from policy.permits.revocation.offboarding import (
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Gone, Problem
+from copyhold.manager.cli.common import confirm, plain, say
+from copyhold.manager.cli.outage import error_lines
+from copyhold.manager.cli.permit import grants
+from copyhold.manager.cli.permit.options import DONE, FAILED, USAGE, program, warn_once
+from copyhold.manager.cli.permit.table import table
+from copyhold.manager.client.permits import client, records
+from copyhold.manager.client.permits.identity import preset_for
+from copyhold.manager.client.permits.session import Session
+from copyhold.manager.client.permits.transition import request_transition
+from copyhold.manager.client.permits.watch import watch_until
+from copyhold.manager.permits.status import obstacle, phase_of, place_of, status_of
+from copyhold.policy.permits.audit.ending import ending_of
+from copyhold.policy.permits.phases.schedule import ENDED, active_of, holds
+from copyhold.policy.permits.revocation.offboarding import (
     approved_before_start,
     binding_queries,
     in_ending_order,
@@ -31,10 +31,10 @@ from policy.permits.revocation.offboarding import (
     outlives,
     permits_of,
 )
-from policy.permits.revocation.outcome import is_open
-from policy.permits.revocation.remains import Query
-from policy.permits.revocation.sessions import session_warning
-from policy.plan.messages.failures import counted, some
+from copyhold.policy.permits.revocation.outcome import is_open
+from copyhold.policy.permits.revocation.remains import Query
+from copyhold.policy.permits.revocation.sessions import session_warning
+from copyhold.policy.plan.messages.failures import counted, some
 
 ROUNDS = 5
 """How many times new permits are listed and ended. A user who keeps requesting permits must not keep the command running."""

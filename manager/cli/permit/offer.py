@@ -8,13 +8,13 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from apis.problems import Unavailable
-from manager.cli.apply.options import Options, change_options, scope_option, split_commas
-from manager.cli.common import cluster_options, failing_plainly, in_loop
-from manager.cli.permit.options import Named, length
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.cli.apply.options import Options, change_options, scope_option, split_commas
+from copyhold.manager.cli.common import cluster_options, failing_plainly, in_loop
+from copyhold.manager.cli.permit.options import Named, length
 
 if TYPE_CHECKING:
-    from policy.apply.offer import Subject
+    from copyhold.policy.apply.offer import Subject
 
 _LONGEST_NAME = 40
 """The names of the permits and of their bindings add to it."""
@@ -29,8 +29,8 @@ def _literal(text: str) -> str:
 
 
 def _subjects(context: click.Context, param: click.Parameter, values: tuple[str, ...]) -> tuple[Subject, ...]:
-    from apis.copyhold.subject import SubjectKind
-    from policy.apply.offer import Subject
+    from copyhold.apis.copyhold.subject import SubjectKind
+    from copyhold.policy.apply.offer import Subject
 
     found = []
     for word in split_commas(context, param, values):
@@ -123,11 +123,11 @@ def offer(
       1  an error, a timeout, or no confirmation
       2  wrong usage
     """
-    from manager.cli.apply.copying import namespace_selector
-    from manager.cli.apply.exporting import has_kubeconfig
-    from manager.cli.apply.inputs import namespace_of, opened
-    from manager.cli.apply.offering import export_offer, offer_role
-    from policy.apply.offer_edit import Incomplete, OfferFlags, new_offer
+    from copyhold.manager.cli.apply.copying import namespace_selector
+    from copyhold.manager.cli.apply.exporting import has_kubeconfig
+    from copyhold.manager.cli.apply.inputs import namespace_of, opened
+    from copyhold.manager.cli.apply.offering import export_offer, offer_role
+    from copyhold.policy.apply.offer_edit import Incomplete, OfferFlags, new_offer
 
     if namespaces and selector is not None:
         raise click.UsageError("choose the namespaces either with -n or with --selector")

@@ -12,17 +12,17 @@ from typing import TYPE_CHECKING, Any, Concatenate
 
 import click
 
-from apis.problems import Gone
-from apis.values import value_class
-from manager.cli.common import NAMESPACE, cluster_options, connect, failing_plainly, impersonation, say, say_warning
-from manager.cli.outage import server_time, warn_of_outage
-from manager.client.permits.session import HOME, PROGRAM, Session
-from manager.common.frontends import report_retry
-from policy.kube.deep_json import expanded
-from policy.kube.timestamps import format_time, parse_time
+from copyhold.apis.problems import Gone
+from copyhold.apis.values import value_class
+from copyhold.manager.cli.common import NAMESPACE, cluster_options, connect, failing_plainly, impersonation, say, say_warning
+from copyhold.manager.cli.outage import server_time, warn_of_outage
+from copyhold.manager.client.permits.session import HOME, PROGRAM, Session
+from copyhold.manager.common.frontends import report_retry
+from copyhold.policy.kube.deep_json import expanded
+from copyhold.policy.kube.timestamps import format_time, parse_time
 
 if TYPE_CHECKING:
-    from apis.meta import Manifest
+    from copyhold.apis.meta import Manifest
 
 
 DONE, FAILED, USAGE, ABSENT, OVER = range(5)
@@ -104,7 +104,7 @@ keys_namespace_option = click.option(
 
 def length(text: str) -> str:
     """Validate a permit duration, such as `30m`, `8h` or `30d`."""
-    from apis.copyhold.duration import extended_seconds
+    from copyhold.apis.copyhold.duration import extended_seconds
 
     try:
         extended_seconds(text)
@@ -167,7 +167,7 @@ def as_json(document: Manifest, indent: int | None = None) -> str:
 
 def print_document(document: Manifest, output: str) -> None:
     """Print an object as `yaml` or `json`."""
-    from manager.common.yaml_writer import compact_yaml, to_yaml
+    from copyhold.manager.common.yaml_writer import compact_yaml, to_yaml
 
     if output == "json":
         click.echo(as_json(document, indent=2))

@@ -5,10 +5,10 @@ from typing import Any
 
 import click
 
-from apis.meta import Manifest
-from apis.problems import Invalid
-from manager.cli.common import plain
-from manager.client.permits.parameters import (
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid
+from copyhold.manager.cli.common import plain
+from copyhold.manager.client.permits.parameters import (
     LARGEST,
     InvalidValue,
     SchemaProperty,
@@ -17,7 +17,7 @@ from manager.client.permits.parameters import (
     parameters,
     parse_value,
 )
-from manager.dryrun.files import name_of, parse_one, read_text
+from copyhold.manager.dryrun.files import name_of, parse_one, read_text
 
 STANDARD_INPUT = "-"
 

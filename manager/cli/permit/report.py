@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import click
 
-from manager.cli.common import FILE, in_loop, say
-from manager.cli.permit.filter_options import filter_options, filters_of
-from manager.cli.permit.options import (
+from copyhold.manager.cli.common import FILE, in_loop, say
+from copyhold.manager.cli.permit.filter_options import filter_options, filters_of
+from copyhold.manager.cli.permit.options import (
     DONE,
     FAILED,
     Access,
@@ -58,10 +58,10 @@ def report(
       copyhold permit report -A --user alice --since 90d -o csv
       copyhold permit report archive.jsonl --keys keys.yaml
     """
-    from manager.cli.permit.report_sources import read_sources
-    from manager.cli.permit.report_table import report_table, untraceable_notes
-    from manager.client.permits.report import Checker, build_report
-    from manager.client.permits.report_formats import as_csv, as_document
+    from copyhold.manager.cli.permit.report_sources import read_sources
+    from copyhold.manager.cli.permit.report_table import report_table, untraceable_notes
+    from copyhold.manager.client.permits.report import Checker, build_report
+    from copyhold.manager.client.permits.report_formats import as_csv, as_document
 
     filters = filters_of(flags)
     sources = in_loop(read_sources(access, files, keys, keys_namespace, everywhere=everywhere))

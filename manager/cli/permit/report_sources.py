@@ -4,14 +4,14 @@ from collections.abc import Mapping, Sequence
 from dataclasses import field, replace
 from functools import cache
 
-from apis.meta import Manifest
-from apis.problems import Forbidden, Invalid, Problem
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.cli.permit.options import Access
-from manager.client.permits import client, export, records
-from manager.client.permits.report import OTHER_NAMESPACES
-from manager.client.permits.trail import cluster_keys
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Forbidden, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.cli.permit.options import Access
+from copyhold.manager.client.permits import client, export, records
+from copyhold.manager.client.permits.report import OTHER_NAMESPACES
+from copyhold.manager.client.permits.trail import cluster_keys
 
 
 @value_class

@@ -2,11 +2,11 @@
 
 from collections.abc import Iterator
 
-from manager.cli.columns import aligned
-from manager.client.permits.report import Report, Trail
-from policy.kube.timestamps import format_time
-from policy.permits.audit.report import Row
-from policy.plan.messages.failures import some
+from copyhold.manager.cli.columns import aligned
+from copyhold.manager.client.permits.report import Report, Trail
+from copyhold.policy.kube.timestamps import format_time
+from copyhold.policy.permits.audit.report import Row
+from copyhold.policy.plan.messages.failures import some
 
 _COLUMNS = ("PERMIT", "WHO", "WHAT", "WHERE", "APPROVED BY", "START", "END", "TRAIL", "FINDINGS", "ENDING", "REMAINS", "REASON")
 

@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING
 
 import click
 
-from manager.cli.common import FILE, at_terminal, dry_run_option, in_loop, say
-from manager.cli.permit.options import (
+from copyhold.manager.cli.common import FILE, at_terminal, dry_run_option, in_loop, say
+from copyhold.manager.cli.permit.options import (
     DONE,
     FAILED,
     Access,
@@ -22,11 +22,11 @@ from manager.cli.permit.options import (
     wait_option,
     warn_once,
 )
-from manager.client.permits.session import Session
-from policy.kube.timestamps import parse_time
+from copyhold.manager.client.permits.session import Session
+from copyhold.policy.kube.timestamps import parse_time
 
 if TYPE_CHECKING:
-    from apis.meta import Manifest
+    from copyhold.apis.meta import Manifest
 
 name_option = click.option(
     "--name", metavar="NAME", help="The name of the new permit. Default: generated from the template's name."
@@ -83,7 +83,7 @@ def request(
       copyhold permit request pod-reader -n shop --params params.yaml --dry-run
       copyhold permit request pod-reader -n shop --start 2030-05-04T22:00:00Z --until 2030-05-05T02:00:00Z
     """
-    from manager.cli.permit import find_template, prompts
+    from copyhold.manager.cli.permit import find_template, prompts
 
     _check_usage(dry_run=dry_run, output=output, wait=wait)
     if until is not None:
@@ -131,8 +131,8 @@ def extend(
     Example:
       copyhold permit extend pod-reader-x7k2p -n shop --duration 1h
     """
-    from manager.client.permits import client
-    from policy.permits.phases.extension import data_keys
+    from copyhold.manager.client.permits import client
+    from copyhold.policy.permits.phases.extension import data_keys
 
     _check_usage(dry_run=dry_run, output=output, wait=wait)
 
@@ -179,10 +179,10 @@ async def _submit(
 
     With `has_data`, the permit must continue data, so the command waits for its dry run.
     """
-    from manager.cli.permit.wait import wait_for_decision
-    from manager.client.permits import client
-    from manager.client.permits.overlap import wait_until_rendered, warnings_about
-    from manager.permits.status import place_of, status_of
+    from copyhold.manager.cli.permit.wait import wait_for_decision
+    from copyhold.manager.client.permits import client
+    from copyhold.manager.client.permits.overlap import wait_until_rendered, warnings_about
+    from copyhold.manager.permits.status import place_of, status_of
 
     manifest = client.new_permit(connection.namespace, name, spec)
     made = await client.create(connection, manifest, dry_run=dry_run)

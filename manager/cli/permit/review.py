@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import click
 
-from manager.cli.common import confirm, in_loop, plain, say, yes_option
-from manager.cli.permit.options import (
+from copyhold.manager.cli.common import confirm, in_loop, plain, say, yes_option
+from copyhold.manager.cli.permit.options import (
     DONE,
     FAILED,
     USAGE,
@@ -21,7 +21,7 @@ from manager.cli.permit.options import (
     wait_option,
     warn_once,
 )
-from manager.cli.permit.show import present
+from copyhold.manager.cli.permit.show import present
 
 message_option = click.option("-m", "--message", metavar="TEXT", help="A comment, which is stored in the audit trail.")
 
@@ -65,12 +65,12 @@ def approve(
     Example:
       copyhold permit approve pod-reader-x7k2p -n shop -m "agreed in the incident call"
     """
-    from apis.copyhold.permitstatus import Phase
-    from manager.cli.permit.wait import wait_for_decision
-    from manager.client.permits import client
-    from manager.client.permits.transition import request_transition
-    from manager.permits.status import approval_objection, count_approvals, digest_of, phase_of, status_of
-    from policy.permits.phases.schedule import rules_of
+    from copyhold.apis.copyhold.permitstatus import Phase
+    from copyhold.manager.cli.permit.wait import wait_for_decision
+    from copyhold.manager.client.permits import client
+    from copyhold.manager.client.permits.transition import request_transition
+    from copyhold.manager.permits.status import approval_objection, count_approvals, digest_of, phase_of, status_of
+    from copyhold.policy.permits.phases.schedule import rules_of
 
     changes = {"duration": duration, "keepFor": keep_for, "startTime": start}
 
@@ -154,7 +154,7 @@ def expire(
         return _transition(access, name, "Expired", message)
     if name is not None or not leaver:
         raise click.UsageError("pass either the NAME of a permit, or --user USER with an optional -A")
-    from manager.cli.permit.offboard import expire_user
+    from copyhold.manager.cli.permit.offboard import expire_user
 
     async def work(user: str) -> int:
         async with replace(
@@ -183,12 +183,12 @@ def retry(access: Access, name: str, message: str | None, wait: bool) -> int:
 
 
 def _transition(access: Access, name: str, phase: str, message: str | None, *, wait: bool = False) -> int:
-    from apis.copyhold.permitstatus import Phase
-    from manager.cli.permit.wait import wait_for_decision
-    from manager.client.permits.overlap import warnings_about
-    from manager.client.permits.transition import request_transition
-    from manager.permits.status import phase_of, place_of, status_of, was_withdrawn
-    from policy.permits.revocation.sessions import session_warning
+    from copyhold.apis.copyhold.permitstatus import Phase
+    from copyhold.manager.cli.permit.wait import wait_for_decision
+    from copyhold.manager.client.permits.overlap import warnings_about
+    from copyhold.manager.client.permits.transition import request_transition
+    from copyhold.manager.permits.status import phase_of, place_of, status_of, was_withdrawn
+    from copyhold.policy.permits.revocation.sessions import session_warning
 
     async def work() -> int:
         async with access.connect() as connection:

@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING
 
 import click
 
-from manager.cli.common import in_loop, put, say, say_warning
-from manager.cli.permit.options import (
+from copyhold.manager.cli.common import in_loop, put, say, say_warning
+from copyhold.manager.cli.permit.options import (
     DONE,
     Access,
     Named,
@@ -17,10 +17,10 @@ from manager.cli.permit.options import (
     print_document,
     verbose_option,
 )
-from manager.client.permits.session import Session
+from copyhold.manager.client.permits.session import Session
 
 if TYPE_CHECKING:
-    from apis.meta import Manifest
+    from copyhold.apis.meta import Manifest
 
 PHASES = ("Created", "Requested", "Pending", "Denied", "Approved", "Active", "Failed", "Retrying", "Expired")
 """The values of `apis.copyhold.permitstatus.Phase`. That module is too slow to import for `--help`."""
@@ -61,10 +61,10 @@ def list_(
       copyhold permit list -n shop --mine
       copyhold permit list -A --to-review
     """
-    from manager.cli.permit.table import table
-    from manager.client.permits import client
-    from manager.permits.status import is_requester, obstacle, phase_of, place_of
-    from policy.permits.approval.actors import actor_of
+    from copyhold.manager.cli.permit.table import table
+    from copyhold.manager.client.permits import client
+    from copyhold.manager.permits.status import is_requester, obstacle, phase_of, place_of
+    from copyhold.policy.permits.approval.actors import actor_of
 
     async def work() -> int:
         async with access.connect() as connection:
@@ -75,7 +75,7 @@ def list_(
                 scope = "" if everywhere else f"namespace {connection.namespace}"
             found = [one for one in found if not phases or phase_of(one) in phases]
             if mine:
-                from manager.client.permits.identity import comparable  # it loads all kinds
+                from copyhold.manager.client.permits.identity import comparable  # it loads all kinds
 
                 me = await comparable(connection.cluster, actor_of(await connection.cluster.user_info()))
                 found = [one for one in found if is_requester(one, me)]
@@ -98,7 +98,7 @@ def list_(
 
 async def _list_readable(connection: Session) -> tuple[list[Manifest], str]:
     """Return the permits that the user may list. If only some namespaces are readable, also warn and return their names."""
-    from manager.client.permits import client
+    from copyhold.manager.client.permits import client
 
     found = await client.readable_permits(connection)
     if not found.only:
@@ -127,7 +127,7 @@ def show(access: Access, name: str, keys_namespace: str, verbose: bool = False) 
     Example:
       copyhold permit show pod-reader-x7k2p -n shop
     """
-    from manager.client.permits import records
+    from copyhold.manager.client.permits import records
 
     async def work() -> int:
         async with access.connect() as connection:
@@ -139,8 +139,8 @@ def show(access: Access, name: str, keys_namespace: str, verbose: bool = False) 
 
 async def present(connection: Session, found: Manifest, keys_namespace: str, *, verbose: bool = True) -> None:
     """Print the description of a permit. If the audit trail cannot be verified, print that instead of raising."""
-    from manager.cli.permit.describe import whole
-    from manager.cli.permit.trail import trail
+    from copyhold.manager.cli.permit.describe import whole
+    from copyhold.manager.cli.permit.trail import trail
 
     put(whole(found, connection.now(), verbose=verbose))
     put(await trail(connection.cluster, found, keys_namespace))

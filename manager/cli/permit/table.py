@@ -5,14 +5,14 @@ from datetime import datetime
 
 from rich.cells import cell_len, set_cell_size
 
-from apis.meta import Manifest
-from manager.cli.columns import GAP, aligned
-from manager.cli.common import plain
-from manager.permits.status import count_approvals, digest_of, phase_of, status_of, time_left, who
-from policy.permits.audit.ending import ending_of
-from policy.permits.audit.excess import excess_of
-from policy.permits.audit.report import holders_of
-from policy.plan.messages.failures import some
+from copyhold.apis.meta import Manifest
+from copyhold.manager.cli.columns import GAP, aligned
+from copyhold.manager.cli.common import plain
+from copyhold.manager.permits.status import count_approvals, digest_of, phase_of, status_of, time_left, who
+from copyhold.policy.permits.audit.ending import ending_of
+from copyhold.policy.permits.audit.excess import excess_of
+from copyhold.policy.permits.audit.report import holders_of
+from copyhold.policy.plan.messages.failures import some
 
 COLUMNS = ("NAME", "PHASE", "FINDINGS", "LEFT", "APPROVALS", "REQUESTER", "FOR", "TEMPLATE", "ENDING", "REMAINS", "REASON")
 WIDTH = 100

@@ -2,8 +2,8 @@
 
 import click
 
-from manager.cli.common import in_loop, put, say
-from manager.cli.permit.options import DONE, Access, Named, output_option, permit_command, print_document
+from copyhold.manager.cli.common import in_loop, put, say
+from copyhold.manager.cli.permit.options import DONE, Access, Named, output_option, permit_command, print_document
 
 
 @click.command(cls=Named)
@@ -19,8 +19,8 @@ def templates(access: Access, output: str) -> int:
     Example:
       copyhold permit templates -n shop
     """
-    from manager.cli.permit.describe_template import describe_templates
-    from manager.client.permits import catalog
+    from copyhold.manager.cli.permit.describe_template import describe_templates
+    from copyhold.manager.client.permits import catalog
 
     async def work() -> int:
         async with access.connect() as connection:

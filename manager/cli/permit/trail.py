@@ -2,17 +2,17 @@
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-from apis.meta import Manifest
-from apis.problems import Invalid, Problem
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.cli.permit.describe import StyledLine
-from manager.client.permits.export import Line, permit_in
-from manager.client.permits.trail import check_entries, cluster_keys, describe_transition, transitions_of
-from manager.kube.interfaces import ClusterReader
-from manager.permits.signing.verify import Finding, key_ids
-from manager.permits.status import place_of, status_of
-from policy.plan.messages.failures import counted
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.cli.permit.describe import StyledLine
+from copyhold.manager.client.permits.export import Line, permit_in
+from copyhold.manager.client.permits.trail import check_entries, cluster_keys, describe_transition, transitions_of
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.permits.signing.verify import Finding, key_ids
+from copyhold.manager.permits.status import place_of, status_of
+from copyhold.policy.plan.messages.failures import counted
 
 
 @value_class

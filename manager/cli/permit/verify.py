@@ -4,8 +4,8 @@ from contextlib import ExitStack
 
 import click
 
-from manager.cli.common import FILE, in_loop, put, say, say_warning
-from manager.cli.permit.options import (
+from copyhold.manager.cli.common import FILE, in_loop, put, say, say_warning
+from copyhold.manager.cli.permit.options import (
     DONE,
     FAILED,
     Access,
@@ -47,11 +47,11 @@ def verify(access: Access, permit: str, keys: tuple[str, ...], known: str, keys_
       copyhold permit verify archive.jsonl --keys keys.yaml
       copyhold permit verify archive.jsonl --keys replaced-keys.yaml --keys keys.yaml
     """
-    from manager.cli.permit.trail import LineVerdicts, verdict
-    from manager.client.permits import export as exports
-    from manager.client.permits import records
-    from manager.client.permits.trail import cluster_keys
-    from manager.permits.signing.verify import lacks_only_keys
+    from copyhold.manager.cli.permit.trail import LineVerdicts, verdict
+    from copyhold.manager.client.permits import export as exports
+    from copyhold.manager.client.permits import records
+    from copyhold.manager.client.permits.trail import cluster_keys
+    from copyhold.manager.permits.signing.verify import lacks_only_keys
 
     async def work(stack: ExitStack) -> int:
         public: dict[str, bytes] = {}
@@ -106,11 +106,11 @@ def export(access: Access, name: str | None, keys_namespace: str, everywhere: bo
     Example:
       copyhold permit export -A --since 30d >> archive.jsonl
     """
-    from apis.copyhold.duration import extended_seconds
-    from manager.client.permits import records
-    from manager.client.permits.export import read_public_keys
-    from manager.permits.export import bundle
-    from manager.permits.status import is_recent
+    from copyhold.apis.copyhold.duration import extended_seconds
+    from copyhold.manager.client.permits import records
+    from copyhold.manager.client.permits.export import read_public_keys
+    from copyhold.manager.permits.export import bundle
+    from copyhold.manager.permits.status import is_recent
 
     if name is not None and (everywhere or since):
         raise click.UsageError("-A and --since select several permits: remove NAME")

@@ -8,17 +8,17 @@ from rich.console import Console, Group, RenderableType
 from rich.live import Live
 from rich.text import Text
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from manager.cli.common import plain
-from manager.cli.permit.describe import StyledLine, facts
-from manager.cli.permit.options import DONE, FAILED, OVER
-from manager.client.overview.controller_health import check_can_start
-from manager.client.permits.session import Session
-from manager.client.permits.terms import approvers
-from manager.client.permits.trail import describe_transition
-from manager.client.permits.watch import watch_until
-from manager.permits.status import count_approvals, obstacle, phase_of, place_of, status_of
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.manager.cli.common import plain
+from copyhold.manager.cli.permit.describe import StyledLine, facts
+from copyhold.manager.cli.permit.options import DONE, FAILED, OVER
+from copyhold.manager.client.overview.controller_health import check_can_start
+from copyhold.manager.client.permits.session import Session
+from copyhold.manager.client.permits.terms import approvers
+from copyhold.manager.client.permits.trail import describe_transition
+from copyhold.manager.client.permits.watch import watch_until
+from copyhold.manager.permits.status import count_approvals, obstacle, phase_of, place_of, status_of
 
 ENDS: Mapping[str, int] = {Phase.ACTIVE: DONE, Phase.FAILED: FAILED, Phase.DENIED: OVER, Phase.EXPIRED: OVER}
 """The phases in which the wait is over, and the exit code of each."""

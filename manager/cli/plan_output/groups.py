@@ -4,9 +4,9 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from textwrap import wrap
 from typing import NamedTuple
 
-from apis.meta import Key
-from manager.cli.plan_output.targets import PlanLine, row
-from policy.plan.messages.failures import some
+from copyhold.apis.meta import Key
+from copyhold.manager.cli.plan_output.targets import PlanLine, row
+from copyhold.policy.plan.messages.failures import some
 
 MIN_GROUP = 4
 """Fewer equal objects are printed one by one."""

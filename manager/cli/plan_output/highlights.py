@@ -4,14 +4,14 @@ from collections.abc import Iterator, Sequence
 from functools import partial
 from typing import NamedTuple
 
-from apis.kind import Parent
-from manager.cli.plan_output.groups import Entry, grouped
-from manager.cli.plan_output.targets import STYLES, PlanLine, claim_lines, fails, is_written, row, subject_changes, when
-from manager.client.inspect.order_risks import cause, remedy
-from manager.client.inspect.plan_report import Claims, Omission, OrderRisk, PlannedTarget, PlanReport
-from policy.kube.contents import grants_access
-from policy.plan.decide import Verb
-from policy.plan.messages.failures import located
+from copyhold.apis.kind import Parent
+from copyhold.manager.cli.plan_output.groups import Entry, grouped
+from copyhold.manager.cli.plan_output.targets import STYLES, PlanLine, claim_lines, fails, is_written, row, subject_changes, when
+from copyhold.manager.client.inspect.order_risks import cause, remedy
+from copyhold.manager.client.inspect.plan_report import Claims, Omission, OrderRisk, PlannedTarget, PlanReport
+from copyhold.policy.kube.contents import grants_access
+from copyhold.policy.plan.decide import Verb
+from copyhold.policy.plan.messages.failures import located
 
 
 class Highlight(NamedTuple):

@@ -51,14 +51,14 @@ Within `plan.copyhold.dev/v1`, fields are only ever added. Empty fields are omit
 from collections.abc import Sequence
 from typing import Any
 
-from apis.intent import Family
-from apis.meta import Manifest
-from apis.problems import Problem
-from manager.cli.plan_output.subjects import granted, revoked
-from manager.client.inspect.inputs import InputErrors
-from manager.client.inspect.order_risks import cause, remedy
-from manager.client.inspect.plan_report import Claims, Omission, OrderRisk, PlannedTarget, PlanReport, exit_code, summary
-from manager.dryrun.preview import FieldChange
+from copyhold.apis.intent import Family
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Problem
+from copyhold.manager.cli.plan_output.subjects import granted, revoked
+from copyhold.manager.client.inspect.inputs import InputErrors
+from copyhold.manager.client.inspect.order_risks import cause, remedy
+from copyhold.manager.client.inspect.plan_report import Claims, Omission, OrderRisk, PlannedTarget, PlanReport, exit_code, summary
+from copyhold.manager.dryrun.preview import FieldChange
 
 API_VERSION = "plan.copyhold.dev/v1"
 

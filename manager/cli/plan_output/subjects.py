@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from manager.client.inspect.plan_report import Hidden, PlannedTarget
+from copyhold.manager.client.inspect.plan_report import Hidden, PlannedTarget
 
 
 class Access(NamedTuple):

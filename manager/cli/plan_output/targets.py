@@ -4,15 +4,15 @@ import json
 from collections.abc import Iterator
 from typing import Any
 
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.cli.plan_output.subjects import granted, revoked
-from manager.client.inspect.plan_report import Claims, PlannedTarget
-from manager.common.frontends import plain
-from manager.dryrun.preview import FieldChange, Preview
-from policy.kube.deep_json import expanded
-from policy.plan.decide import Verb
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.cli.plan_output.subjects import granted, revoked
+from copyhold.manager.client.inspect.plan_report import Claims, PlannedTarget
+from copyhold.manager.common.frontends import plain
+from copyhold.manager.dryrun.preview import FieldChange, Preview
+from copyhold.policy.kube.deep_json import expanded
+from copyhold.policy.plan.decide import Verb
 
 STYLES = {
     Verb.CREATE: "green",

@@ -4,11 +4,11 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from functools import partial
 
-from manager.cli.plan_output.groups import MIN_GROUP, Entry, grouped, shortened
-from manager.cli.plan_output.highlights import highlights
-from manager.cli.plan_output.targets import PlanLine, is_written, row, target_lines, when
-from manager.client.inspect.order_risks import cause
-from manager.client.inspect.plan_report import (
+from copyhold.manager.cli.plan_output.groups import MIN_GROUP, Entry, grouped, shortened
+from copyhold.manager.cli.plan_output.highlights import highlights
+from copyhold.manager.cli.plan_output.targets import PlanLine, is_written, row, target_lines, when
+from copyhold.manager.client.inspect.order_risks import cause
+from copyhold.manager.client.inspect.plan_report import (
     COUNTS,
     Claims,
     Omission,
@@ -18,8 +18,8 @@ from manager.client.inspect.plan_report import (
     is_settled,
     is_unchanged,
 )
-from manager.common.frontends import plain
-from policy.plan.messages.failures import counted, located, some
+from copyhold.manager.common.frontends import plain
+from copyhold.policy.plan.messages.failures import counted, located, some
 
 STATES = {PlanState.DELETING: "deleting", PlanState.CORDONED: "cordoned", PlanState.HELD: "blocked"}
 WORDS = {word: f"to {word}" for word in COUNTS[:6]} | {"conflict": "in conflict"}

@@ -2,7 +2,7 @@
 
 import click
 
-from manager.cli.common import cluster_options, dry_run_option, failing_plainly, in_loop, timeout_option, yes_option
+from copyhold.manager.cli.common import cluster_options, dry_run_option, failing_plainly, in_loop, timeout_option, yes_option
 
 
 @click.command()
@@ -36,7 +36,7 @@ def status(
       3  something waits for a decision
       4  something has failed, access remains after its end, or the controller is down
     """
-    from manager.cli.status.showing import Request, show_status
+    from copyhold.manager.cli.status.showing import Request, show_status
 
     if everywhere and name:
         raise click.UsageError("KIND/NAME cannot be searched in all namespaces: remove -A")
@@ -78,6 +78,6 @@ def confirm(
       2  wrong usage
       3  further removals wait for a confirmation
     """
-    from manager.cli.status.confirming import Request, run_confirm
+    from copyhold.manager.cli.status.confirming import Request, run_confirm
 
     return in_loop(run_confirm(Request(name, namespace, yes, dry_run, digest, timeout), kubeconfig, context))

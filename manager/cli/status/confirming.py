@@ -7,24 +7,24 @@ import asyncio
 from collections.abc import Iterator
 from contextlib import suppress
 
-from apis.kind import Parent
-from apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.cli.apply.question import ask
-from manager.cli.common import MANAGER, NEEDS_USER, connect, put, say
-from manager.cli.outage import server_time, warn_of_outage
-from manager.cli.rollout_status import find_parent, parent_named
-from manager.cli.watching import first_version
-from manager.client.install.left_data import LeftData, deletable, delete_left, find_left_data
-from manager.client.overview.confirming import confirm, read_confirmations
-from manager.client.overview.controller_health import check_can_start
-from manager.controller.cache import is_ready
-from manager.kube.client import ApiCluster
-from policy.overview.confirming import Confirmation, left_confirmation
-from policy.plan.messages.failures import counted, some
-from policy.removal.cleanup import delete_command
-from policy.removal.confirmations import confirm_command
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.cli.apply.question import ask
+from copyhold.manager.cli.common import MANAGER, NEEDS_USER, connect, put, say
+from copyhold.manager.cli.outage import server_time, warn_of_outage
+from copyhold.manager.cli.rollout_status import find_parent, parent_named
+from copyhold.manager.cli.watching import first_version
+from copyhold.manager.client.install.left_data import LeftData, deletable, delete_left, find_left_data
+from copyhold.manager.client.overview.confirming import confirm, read_confirmations
+from copyhold.manager.client.overview.controller_health import check_can_start
+from copyhold.manager.controller.cache import is_ready
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.policy.overview.confirming import Confirmation, left_confirmation
+from copyhold.policy.plan.messages.failures import counted, some
+from copyhold.policy.removal.cleanup import delete_command
+from copyhold.policy.removal.confirmations import confirm_command
 
 
 @value_class

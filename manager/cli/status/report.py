@@ -5,27 +5,27 @@ from collections.abc import Mapping, Sequence
 from datetime import datetime
 from typing import NamedTuple
 
-from apis.copyhold import permitrecord
-from apis.copyhold.tenant import KIND as TENANT
-from apis.kind import Kind, Parent
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.cli.common import NEEDS_USER
-from manager.client.install.leftovers import Leftovers
-from manager.client.overview.controller_health import ControllerHealth, Health
-from manager.client.overview.namespace_view import NamespaceView
-from manager.client.overview.subjects import Source
-from manager.client.overview.upgrade import UpgradeObjects
-from policy.findings.abandoned import abandoned_findings
-from policy.findings.accounts import RoleBindings, account_findings
-from policy.findings.before_upgrade import upgrade_findings
-from policy.findings.collect import findings
-from policy.findings.coverage import Coverage
-from policy.findings.finding import Finding, Urgency
-from policy.findings.left_data import left_findings
-from policy.findings.permits import excess_findings
-from policy.findings.upgrade import application_findings, role_findings
-from policy.kube.timestamps import format_time
+from copyhold.apis.copyhold import permitrecord
+from copyhold.apis.copyhold.tenant import KIND as TENANT
+from copyhold.apis.kind import Kind, Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.cli.common import NEEDS_USER
+from copyhold.manager.client.install.leftovers import Leftovers
+from copyhold.manager.client.overview.controller_health import ControllerHealth, Health
+from copyhold.manager.client.overview.namespace_view import NamespaceView
+from copyhold.manager.client.overview.subjects import Source
+from copyhold.manager.client.overview.upgrade import UpgradeObjects
+from copyhold.policy.findings.abandoned import abandoned_findings
+from copyhold.policy.findings.accounts import RoleBindings, account_findings
+from copyhold.policy.findings.before_upgrade import upgrade_findings
+from copyhold.policy.findings.collect import findings
+from copyhold.policy.findings.coverage import Coverage
+from copyhold.policy.findings.finding import Finding, Urgency
+from copyhold.policy.findings.left_data import left_findings
+from copyhold.policy.findings.permits import excess_findings
+from copyhold.policy.findings.upgrade import application_findings, role_findings
+from copyhold.policy.kube.timestamps import format_time
 
 FAILED = 4
 

@@ -9,26 +9,26 @@ from functools import partial
 
 import click
 
-from apis.kind import Parent
-from apis.problems import Blocked, Gone, Unavailable
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.cli.common import connect, put
-from manager.cli.signals import until_signal
-from manager.cli.status.report import Related, Report, report_of
-from manager.cli.status.text import lines
-from manager.client.install.left_data import find_left_data
-from manager.client.install.leftovers import Leftovers, find_leftovers
-from manager.client.overview.account_users import read_role_bindings
-from manager.client.overview.controller_health import read_health
-from manager.client.overview.namespace_view import read_namespace, read_records
-from manager.client.overview.recorded_permits import read_recorded_permits
-from manager.client.overview.subjects import Source, read_sources
-from manager.client.overview.upgrade import read_upgrade_objects
-from manager.common.frontends import report_retry
-from manager.kube.client import ApiCluster
-from manager.kube.clock import ServerTime
-from policy.findings.collect import KINDS
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Blocked, Gone, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.cli.common import connect, put
+from copyhold.manager.cli.signals import until_signal
+from copyhold.manager.cli.status.report import Related, Report, report_of
+from copyhold.manager.cli.status.text import lines
+from copyhold.manager.client.install.left_data import find_left_data
+from copyhold.manager.client.install.leftovers import Leftovers, find_leftovers
+from copyhold.manager.client.overview.account_users import read_role_bindings
+from copyhold.manager.client.overview.controller_health import read_health
+from copyhold.manager.client.overview.namespace_view import read_namespace, read_records
+from copyhold.manager.client.overview.recorded_permits import read_recorded_permits
+from copyhold.manager.client.overview.subjects import Source, read_sources
+from copyhold.manager.client.overview.upgrade import read_upgrade_objects
+from copyhold.manager.common.frontends import report_retry
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.clock import ServerTime
+from copyhold.policy.findings.collect import KINDS
 
 PERIOD = 10.0
 """Seconds between two reports of a watch without events. The controller's health and some findings depend on the time."""

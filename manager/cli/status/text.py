@@ -4,16 +4,16 @@ from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta
 from textwrap import wrap
 
-from manager.cli.status.report import Report
-from manager.client.overview.controller_health import ControllerHealth, Health
-from manager.client.overview.namespace_view import NamespaceView
-from manager.common.frontends import plain
-from manager.permits.status import span
-from manager.transport.agent import VERSION
-from policy.findings.coverage import Coverage
-from policy.findings.finding import Finding, Urgency
-from policy.plan.messages.failures import counted, some
-from policy.plan.messages.parts import Failure
+from copyhold.manager.cli.status.report import Report
+from copyhold.manager.client.overview.controller_health import ControllerHealth, Health
+from copyhold.manager.client.overview.namespace_view import NamespaceView
+from copyhold.manager.common.frontends import plain
+from copyhold.manager.permits.status import span
+from copyhold.manager.transport.agent import VERSION
+from copyhold.policy.findings.coverage import Coverage
+from copyhold.policy.findings.finding import Finding, Urgency
+from copyhold.policy.plan.messages.failures import counted, some
+from copyhold.policy.plan.messages.parts import Failure
 
 WIDTH = 100
 DETAIL_LINES = 3

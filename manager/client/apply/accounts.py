@@ -2,25 +2,33 @@
 
 from collections.abc import Sequence
 
-from apis.copyhold import globalresourcepermittemplate, globaltenantresource, resourcepermit
-from apis.copyhold.permitstatus import Phase
-from apis.intent import Identity
-from apis.kind import Parent
-from apis.meta import ACCOUNTS_NAMESPACE, GROUP, RBAC, Manifest, text_at
-from apis.problems import Blocked, Forbidden, Gone
-from apis.reasons import Reason
-from manager.client.apply.session import Session
-from manager.client.apply.writes import Write
-from manager.client.inspect.gathering import gather, objects_of
-from manager.client.inspect.planner import Planner
-from manager.dryrun.user_reads import Unreadable
-from manager.kube.permissions import impersonating, is_allowed_for, review_status
-from manager.kube.published_settings import controller_account, read_binding
-from manager.kube.resources import NAMESPACES, RBAC_RESOURCES
-from policy.account import Accounts, account_field, impersonation_denial, is_for_teams, line_to_allow, named_account, own_account
-from policy.accounts_namespace import namespace_manifest, refusal
-from policy.kube.conditions import ready_of
-from policy.plan.messages.failures import some
+from copyhold.apis.copyhold import globalresourcepermittemplate, globaltenantresource, resourcepermit
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.intent import Identity
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE, GROUP, RBAC, Manifest, text_at
+from copyhold.apis.problems import Blocked, Forbidden, Gone
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.apply.session import Session
+from copyhold.manager.client.apply.writes import Write
+from copyhold.manager.client.inspect.gathering import gather, objects_of
+from copyhold.manager.client.inspect.planner import Planner
+from copyhold.manager.dryrun.user_reads import Unreadable
+from copyhold.manager.kube.permissions import impersonating, is_allowed_for, review_status
+from copyhold.manager.kube.published_settings import controller_account, read_binding
+from copyhold.manager.kube.resources import NAMESPACES, RBAC_RESOURCES
+from copyhold.policy.account import (
+    Accounts,
+    account_field,
+    impersonation_denial,
+    is_for_teams,
+    line_to_allow,
+    named_account,
+    own_account,
+)
+from copyhold.policy.accounts_namespace import namespace_manifest, refusal
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.plan.messages.failures import some
 
 _WRITES_PARENTS = [
     {"verb": "patch", "group": GROUP, "resource": kind.plural}

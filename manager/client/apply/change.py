@@ -5,38 +5,51 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import field, replace
 
-from apis.intent import Identity
-from apis.kind import Parent, find
-from apis.meta import ACCOUNTS_NAMESPACE, RBAC, Key, Manifest, Ref
-from apis.problems import Blocked, Forbidden, Gone, Invalid
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.client.apply.accounts import check_impersonation, check_new_accounts, check_runners, check_users, namespace_writes
-from manager.client.apply.checks import check_grants, check_role_tools, check_tools, check_writes, definition_of, may_write
-from manager.client.apply.local_templates import check_local_templates
-from manager.client.apply.ordering import await_controller, check_order
-from manager.client.apply.outdated import before_writing, check_forecast
-from manager.client.apply.readers import PendingDryRun, UserView
-from manager.client.apply.roles import generated_roles, role_writes, wanted_roles, write_role
-from manager.client.apply.session import Forecast, Session, forecast
-from manager.client.apply.writes import Write, apply, read_as_planned
-from manager.client.inspect.inputs import copyhold_objects
-from manager.client.inspect.planner import Planner
-from manager.client.inspect.rbac import TENANT_CAN_USE, rbac, takes
-from manager.dryrun.folder import Folder
-from manager.dryrun.manifests import Found
-from manager.dryrun.overlay import is_encrypted
-from manager.dryrun.partial_change import GivenObjects
-from manager.kube.resources import SERVICE_ACCOUNTS
-from policy.apply.field_managers import kept_keys, removed_keys, replaces_created_keys
-from policy.apply.grants import Objects, belongs_to, gained, grants_of, interim_roles, is_elsewhere
-from policy.apply.offer import binder_orders
-from policy.apply.ordering import Order, in_order, predecessors
-from policy.kube.contents import CRD
-from policy.plan.messages.failures import some
-from policy.rbac.generated import is_generated
-from policy.rbac.needs import RoleScope
-from policy.tenancy import terminating
+from copyhold.apis.intent import Identity
+from copyhold.apis.kind import Parent, find
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE, RBAC, Key, Manifest, Ref
+from copyhold.apis.problems import Blocked, Forbidden, Gone, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.client.apply.accounts import (
+    check_impersonation,
+    check_new_accounts,
+    check_runners,
+    check_users,
+    namespace_writes,
+)
+from copyhold.manager.client.apply.checks import (
+    check_grants,
+    check_role_tools,
+    check_tools,
+    check_writes,
+    definition_of,
+    may_write,
+)
+from copyhold.manager.client.apply.local_templates import check_local_templates
+from copyhold.manager.client.apply.ordering import await_controller, check_order
+from copyhold.manager.client.apply.outdated import before_writing, check_forecast
+from copyhold.manager.client.apply.readers import PendingDryRun, UserView
+from copyhold.manager.client.apply.roles import generated_roles, role_writes, wanted_roles, write_role
+from copyhold.manager.client.apply.session import Forecast, Session, forecast
+from copyhold.manager.client.apply.writes import Write, apply, read_as_planned
+from copyhold.manager.client.inspect.inputs import copyhold_objects
+from copyhold.manager.client.inspect.planner import Planner
+from copyhold.manager.client.inspect.rbac import TENANT_CAN_USE, rbac, takes
+from copyhold.manager.dryrun.folder import Folder
+from copyhold.manager.dryrun.manifests import Found
+from copyhold.manager.dryrun.overlay import is_encrypted
+from copyhold.manager.dryrun.partial_change import GivenObjects
+from copyhold.manager.kube.resources import SERVICE_ACCOUNTS
+from copyhold.policy.apply.field_managers import kept_keys, removed_keys, replaces_created_keys
+from copyhold.policy.apply.grants import Objects, belongs_to, gained, grants_of, interim_roles, is_elsewhere
+from copyhold.policy.apply.offer import binder_orders
+from copyhold.policy.apply.ordering import Order, in_order, predecessors
+from copyhold.policy.kube.contents import CRD
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.rbac.generated import is_generated
+from copyhold.policy.rbac.needs import RoleScope
+from copyhold.policy.tenancy import terminating
 
 _FIRST = ("CustomResourceDefinition", "Tenant", "Namespace", "ClusterRole", "Role")
 """The kinds that other objects need, in the order of their creation."""

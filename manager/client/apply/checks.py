@@ -2,18 +2,18 @@
 
 from collections.abc import Sequence
 
-from apis.kind import Parent, find
-from apis.meta import Key
-from apis.problems import Blocked, Forbidden, Gone, Invalid, Rejected
-from apis.reasons import Reason
-from manager.client.apply.writes import Write, send
-from manager.kube.interfaces import Cluster, Resource
-from manager.kube.permissions import REVIEW, is_allowed
-from manager.kube.resources import RBAC_RESOURCES
-from policy.apply.field_managers import deploying_tool, needs_migration
-from policy.apply.grants import Objects, is_elsewhere, role_of
-from policy.rbac.permissions import BINDINGS, Permission, permissions_of
-from policy.rbac.prune_roles import is_prune_role
+from copyhold.apis.kind import Parent, find
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Blocked, Forbidden, Gone, Invalid, Rejected
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.apply.writes import Write, send
+from copyhold.manager.kube.interfaces import Cluster, Resource
+from copyhold.manager.kube.permissions import REVIEW, is_allowed
+from copyhold.manager.kube.resources import RBAC_RESOURCES
+from copyhold.policy.apply.field_managers import deploying_tool, needs_migration
+from copyhold.policy.apply.grants import Objects, is_elsewhere, role_of
+from copyhold.policy.rbac.permissions import BINDINGS, Permission, permissions_of
+from copyhold.policy.rbac.prune_roles import is_prune_role
 
 
 def check_tools(objects: Objects) -> None:

@@ -4,14 +4,14 @@ import asyncio
 from collections.abc import Callable, Collection, Sequence
 from time import monotonic
 
-from apis.kind import Parent
-from apis.meta import Key
-from manager.client.apply.requesting import Requests
-from manager.client.apply.session import Session
-from manager.client.overview.controller_health import check_can_start
-from policy.agenda.requests import gets_answers
-from policy.apply.progress import Outcome, State, may_affect_others, outcome_of
-from policy.plan.writing.backoff import FORBIDDEN_CAP
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.manager.client.apply.requesting import Requests
+from copyhold.manager.client.apply.session import Session
+from copyhold.manager.client.overview.controller_health import check_can_start
+from copyhold.policy.agenda.requests import gets_answers
+from copyhold.policy.apply.progress import Outcome, State, may_affect_others, outcome_of
+from copyhold.policy.plan.writing.backoff import FORBIDDEN_CAP
 
 FIRST_DELAY = 0.05
 LONGEST_DELAY = 1.0

@@ -6,13 +6,13 @@ from collections.abc import Iterable
 
 import orjson
 
-from apis.meta import Key, Manifest, text_at
-from apis.problems import Blocked, Problem
-from apis.reasons import Reason
-from manager.dryrun.files import parse
-from manager.kube.interfaces import ClusterReader
-from manager.kube.resources import SECRETS
-from policy.plan.messages.failures import some
+from copyhold.apis.meta import Key, Manifest, text_at
+from copyhold.apis.problems import Blocked, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.dryrun.files import parse
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.kube.resources import SECRETS
+from copyhold.policy.plan.messages.failures import some
 
 _LARGEST = 64 << 20
 """A tenant can write the record of a release, and it is compressed."""

@@ -6,24 +6,24 @@ A namespace admin may not read ClusterRoles, so the API server evaluates the exi
 from collections.abc import Collection, Sequence
 from contextlib import suppress
 
-from apis.copyhold import resourcepermittemplate
-from apis.intent import Identity
-from apis.kind import Parent
-from apis.meta import GROUP, RBAC, Key, Manifest
-from apis.problems import Blocked, Forbidden
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.client.apply.session import Session
-from manager.client.inspect.planner import Planner
-from manager.client.inspect.rbac import rbac
-from manager.dryrun.object_names import key_of
-from manager.dryrun.user_reads import Unreadable
-from manager.kube.interfaces import Cluster, ClusterReader
-from manager.kube.permissions import is_allowed_in
-from manager.kube.resources import RBAC_RESOURCES
-from policy.account import AUTHENTICATED, account_of, groups_of, own_account
-from policy.apply.grants import grants_of, role_of
-from policy.rbac.permissions import Permission, permissions_of
+from copyhold.apis.copyhold import resourcepermittemplate
+from copyhold.apis.intent import Identity
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import GROUP, RBAC, Key, Manifest
+from copyhold.apis.problems import Blocked, Forbidden
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.client.apply.session import Session
+from copyhold.manager.client.inspect.planner import Planner
+from copyhold.manager.client.inspect.rbac import rbac
+from copyhold.manager.dryrun.object_names import key_of
+from copyhold.manager.dryrun.user_reads import Unreadable
+from copyhold.manager.kube.interfaces import Cluster, ClusterReader
+from copyhold.manager.kube.permissions import is_allowed_in
+from copyhold.manager.kube.resources import RBAC_RESOURCES
+from copyhold.policy.account import AUTHENTICATED, account_of, groups_of, own_account
+from copyhold.policy.apply.grants import grants_of, role_of
+from copyhold.policy.rbac.permissions import Permission, permissions_of
 
 
 @value_class

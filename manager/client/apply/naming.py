@@ -3,17 +3,17 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from apis.copyhold import globalresourcepermittemplate, globaltenantresource, resourcepermittemplate, tenantresource
-from apis.kind import Parent
-from apis.meta import Key, Ref
-from manager.client.apply.change import parents_in
-from manager.client.apply.session import Session
-from manager.dryrun.manifests import Found
-from manager.dryrun.user_reads import Unreadable
-from policy.account import own_account
-from policy.apply.field_managers import after_apply
-from policy.plan.messages.failures import some
-from policy.rbac.own_account import lacks_account, line_to_add, with_account
+from copyhold.apis.copyhold import globalresourcepermittemplate, globaltenantresource, resourcepermittemplate, tenantresource
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Ref
+from copyhold.manager.client.apply.change import parents_in
+from copyhold.manager.client.apply.session import Session
+from copyhold.manager.dryrun.manifests import Found
+from copyhold.manager.dryrun.user_reads import Unreadable
+from copyhold.policy.account import own_account
+from copyhold.policy.apply.field_managers import after_apply
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.rbac.own_account import lacks_account, line_to_add, with_account
 
 _LOCAL = (tenantresource.KIND, resourcepermittemplate.KIND)
 _GLOBAL = (globaltenantresource.KIND, globalresourcepermittemplate.KIND)

@@ -2,21 +2,21 @@
 
 from collections.abc import Iterator
 
-from apis.copyhold.subject import SubjectKind
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.problems import Blocked, Invalid
-from apis.reasons import Reason
-from manager.client.apply.sample_request import render_sample
-from manager.client.inspect.planner import Planner
-from manager.kube.resources import NAMESPACES, RBAC_RESOURCES
-from policy.apply.offer import Offer
-from policy.permits.approval.approvable import count_eligible
-from policy.permits.approval.approvals import required_approvals
-from policy.permits.permissions.risks import Risk, risks_of
-from policy.permits.permissions.role_scope import reach_of
-from policy.plan.messages.failures import some
-from policy.tenancy import NAME_LABEL, is_reserved, labels_of, reserved_namespaces, tenancy
+from copyhold.apis.copyhold.subject import SubjectKind
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.apply.sample_request import render_sample
+from copyhold.manager.client.inspect.planner import Planner
+from copyhold.manager.kube.resources import NAMESPACES, RBAC_RESOURCES
+from copyhold.policy.apply.offer import Offer
+from copyhold.policy.permits.approval.approvable import count_eligible
+from copyhold.policy.permits.approval.approvals import required_approvals
+from copyhold.policy.permits.permissions.risks import Risk, risks_of
+from copyhold.policy.permits.permissions.role_scope import reach_of
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.tenancy import NAME_LABEL, is_reserved, labels_of, reserved_namespaces, tenancy
 
 INCIDENT_ROLE = "copyhold-incident"
 

@@ -2,15 +2,15 @@
 
 from collections.abc import Sequence
 
-from apis.intent import Identity
-from apis.kind import Parent
-from apis.meta import OFFER, Key, Manifest
-from manager.client.apply.session import Session
-from manager.client.inspect.gathering import objects_of
-from manager.kube.resources import SERVICE_ACCOUNTS
-from policy.account import named_account
-from policy.apply.offer import BINDER, TEMPLATE, account_key, binder_of, is_part_of
-from policy.rbac.generated import is_generated
+from copyhold.apis.intent import Identity
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import OFFER, Key, Manifest
+from copyhold.manager.client.apply.session import Session
+from copyhold.manager.client.inspect.gathering import objects_of
+from copyhold.manager.kube.resources import SERVICE_ACCOUNTS
+from copyhold.policy.account import named_account
+from copyhold.policy.apply.offer import BINDER, TEMPLATE, account_key, binder_of, is_part_of
+from copyhold.policy.rbac.generated import is_generated
 
 
 async def with_binders(session: Session, named: Sequence[Parent]) -> list[Parent]:

@@ -4,19 +4,19 @@ import asyncio
 from collections.abc import Sequence
 from time import monotonic
 
-from apis.kind import Parent, find
-from apis.meta import Key
-from apis.problems import Blocked
-from apis.reasons import Reason
-from manager.client.apply.following import FIRST_DELAY, LONGEST_DELAY
-from manager.client.apply.requesting import Requests
-from manager.client.apply.session import Forecast, Session
-from manager.client.apply.writes import Write
-from manager.client.inspect.order_risks import cause, remedy
-from manager.client.inspect.plan_report import OrderRisk
-from manager.client.overview.controller_health import check_can_start
-from policy.agenda.requests import gets_answers
-from policy.apply.progress import State, outcome_of
+from copyhold.apis.kind import Parent, find
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.apply.following import FIRST_DELAY, LONGEST_DELAY
+from copyhold.manager.client.apply.requesting import Requests
+from copyhold.manager.client.apply.session import Forecast, Session
+from copyhold.manager.client.apply.writes import Write
+from copyhold.manager.client.inspect.order_risks import cause, remedy
+from copyhold.manager.client.inspect.plan_report import OrderRisk
+from copyhold.manager.client.overview.controller_health import check_can_start
+from copyhold.policy.agenda.requests import gets_answers
+from copyhold.policy.apply.progress import State, outcome_of
 
 WATCH_DELAY = 2.0
 """Seconds in which the controller's watches deliver a write, if no answer to a request shows that."""

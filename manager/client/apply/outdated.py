@@ -3,14 +3,14 @@
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 
-from apis.kind import Parent
-from apis.meta import Key
-from apis.problems import Blocked
-from apis.reasons import Reason
-from manager.client.apply.session import Forecast, Session, forecast
-from manager.client.inspect.planner import Planner
-from policy.plan.decide import Verb
-from policy.plan.messages.failures import some
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.apply.session import Forecast, Session, forecast
+from copyhold.manager.client.inspect.planner import Planner
+from copyhold.policy.plan.decide import Verb
+from copyhold.policy.plan.messages.failures import some
 
 _LOSSES = (Verb.ADOPT, Verb.REMOVE, Verb.RELEASE, Verb.ORPHAN)
 """A parent creates and updates its targets whenever their sources change, so only these verbs need a new answer."""

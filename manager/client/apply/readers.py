@@ -2,20 +2,20 @@
 
 from collections.abc import Collection
 
-from apis.kind import find
-from apis.meta import Manifest
-from apis.problems import Forbidden, QuotaExceeded
-from apis.reasons import Reason
-from manager.client.inspect.planner import Planner
-from manager.dryrun.folder import VERSION, Folder
-from manager.dryrun.layer import Layer
-from manager.dryrun.preview import DryRun, Preview, preview_of
-from manager.dryrun.user_reads import Unreadable
-from manager.dryrun.validation import Validating
-from manager.kube.interfaces import Actor, Cluster, ClusterReader, Listing, Resource
-from manager.kube.resources import NAMESPACES
-from manager.reconcile.applying.ssa import actor_for, resource_for
-from policy.plan.decide import Decision, Owner
+from copyhold.apis.kind import find
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Forbidden, QuotaExceeded
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.inspect.planner import Planner
+from copyhold.manager.dryrun.folder import VERSION, Folder
+from copyhold.manager.dryrun.layer import Layer
+from copyhold.manager.dryrun.preview import DryRun, Preview, preview_of
+from copyhold.manager.dryrun.user_reads import Unreadable
+from copyhold.manager.dryrun.validation import Validating
+from copyhold.manager.kube.interfaces import Actor, Cluster, ClusterReader, Listing, Resource
+from copyhold.manager.kube.resources import NAMESPACES
+from copyhold.manager.reconcile.applying.ssa import actor_for, resource_for
+from copyhold.policy.plan.decide import Decision, Owner
 
 
 class UserView(Layer):

@@ -4,31 +4,31 @@ from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
 
-from apis.kind import Parent
-from apis.meta import RBAC, Key, Manifest, text_at
-from apis.problems import Blocked, Gone, Invalid, Stale
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.client.apply.accounts import check_unused
-from manager.client.apply.change import offering_skip
-from manager.client.apply.checks import check_role_tools, check_tools, check_verb
-from manager.client.apply.offers import unused_accounts
-from manager.client.apply.ordering import refuse_risks
-from manager.client.apply.outdated import before_writing, check_forecast
-from manager.client.apply.roles import FoundRoles, generated_roles
-from manager.client.apply.session import Forecast, Session, forecast
-from manager.client.apply.writes import retried
-from manager.client.inspect.planner import Planner
-from manager.dryrun.deletions import Deletions
-from manager.dryrun.partial_change import GivenObjects
-from manager.kube.interfaces import Resource
-from manager.kube.resources import RBAC_RESOURCES, SERVICE_ACCOUNTS
-from policy.apply.grants import Objects, is_elsewhere
-from policy.apply.keeping import check_keepable, keeping_spec
-from policy.apply.planned_state import check_as_planned
-from policy.plan.decide import Verb
-from policy.rbac.generated import ENDS_WITH_PARENT, role_name
-from policy.tenancy import terminating
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import RBAC, Key, Manifest, text_at
+from copyhold.apis.problems import Blocked, Gone, Invalid, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.client.apply.accounts import check_unused
+from copyhold.manager.client.apply.change import offering_skip
+from copyhold.manager.client.apply.checks import check_role_tools, check_tools, check_verb
+from copyhold.manager.client.apply.offers import unused_accounts
+from copyhold.manager.client.apply.ordering import refuse_risks
+from copyhold.manager.client.apply.outdated import before_writing, check_forecast
+from copyhold.manager.client.apply.roles import FoundRoles, generated_roles
+from copyhold.manager.client.apply.session import Forecast, Session, forecast
+from copyhold.manager.client.apply.writes import retried
+from copyhold.manager.client.inspect.planner import Planner
+from copyhold.manager.dryrun.deletions import Deletions
+from copyhold.manager.dryrun.partial_change import GivenObjects
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.kube.resources import RBAC_RESOURCES, SERVICE_ACCOUNTS
+from copyhold.policy.apply.grants import Objects, is_elsewhere
+from copyhold.policy.apply.keeping import check_keepable, keeping_spec
+from copyhold.policy.apply.planned_state import check_as_planned
+from copyhold.policy.plan.decide import Verb
+from copyhold.policy.rbac.generated import ENDS_WITH_PARENT, role_name
+from copyhold.policy.tenancy import terminating
 
 
 @value_class

@@ -3,14 +3,14 @@
 from contextlib import suppress
 from datetime import UTC, datetime
 
-from apis.kind import Parent
-from apis.meta import REQUEST_RECONCILE
-from apis.problems import Gone
-from manager.client.apply.session import Session
-from manager.client.overview.annotating import annotate
-from manager.common.frontends import MANAGER
-from policy.agenda.requests import handled_token
-from policy.apply.progress import Request
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import REQUEST_RECONCILE
+from copyhold.apis.problems import Gone
+from copyhold.manager.client.apply.session import Session
+from copyhold.manager.client.overview.annotating import annotate
+from copyhold.manager.common.frontends import MANAGER
+from copyhold.policy.agenda.requests import handled_token
+from copyhold.policy.apply.progress import Request
 
 
 class Requests:

@@ -5,27 +5,27 @@ from contextlib import contextmanager
 from dataclasses import field, replace
 from itertools import product
 
-from apis.kind import Parent
-from apis.meta import RBAC, Key, Manifest
-from apis.problems import Blocked, Problem, Unavailable
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.client.apply.checks import check_role_tools
-from manager.client.apply.session import Forecast, Session
-from manager.client.apply.writes import Write, apply, delete_generated
-from manager.client.inspect.planner import Planner
-from manager.client.inspect.rbac import RbacOutput, rbac
-from manager.dryrun.object_names import key_of
-from manager.dryrun.user_reads import Unreadable
-from manager.kube.interfaces import ClusterReader
-from manager.kube.resources import RBAC_RESOURCES
-from policy.apply.grants import Grants, Objects, belongs_to, gained, is_elsewhere, is_recorded
-from policy.rbac.generated import ENDS_WITH_PARENT, LABELS, is_generated
-from policy.rbac.needs import RoleScope
-from policy.rbac.permissions import BINDINGS, ROLES, annotated
-from policy.rbac.root_binding import has_list, listed_namespaces
-from policy.ssa.reapply import reapplied
-from policy.tenancy import terminating
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import RBAC, Key, Manifest
+from copyhold.apis.problems import Blocked, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.client.apply.checks import check_role_tools
+from copyhold.manager.client.apply.session import Forecast, Session
+from copyhold.manager.client.apply.writes import Write, apply, delete_generated
+from copyhold.manager.client.inspect.planner import Planner
+from copyhold.manager.client.inspect.rbac import RbacOutput, rbac
+from copyhold.manager.dryrun.object_names import key_of
+from copyhold.manager.dryrun.user_reads import Unreadable
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.kube.resources import RBAC_RESOURCES
+from copyhold.policy.apply.grants import Grants, Objects, belongs_to, gained, is_elsewhere, is_recorded
+from copyhold.policy.rbac.generated import ENDS_WITH_PARENT, LABELS, is_generated
+from copyhold.policy.rbac.needs import RoleScope
+from copyhold.policy.rbac.permissions import BINDINGS, ROLES, annotated
+from copyhold.policy.rbac.root_binding import has_list, listed_namespaces
+from copyhold.policy.ssa.reapply import reapplied
+from copyhold.policy.tenancy import terminating
 
 
 @value_class

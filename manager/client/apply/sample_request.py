@@ -1,14 +1,14 @@
 """Renders a request for a global permit template as the controller would, without creating a permit."""
 
-from apis.copyhold.resourcepermit import KIND
-from apis.kind import Parent
-from apis.meta import Manifest
-from manager.client.inspect.planner import Planner, plan_context
-from manager.controller.cache import Cache
-from manager.controller.inventories import Inventories
-from manager.permits.snapshot.build import render_targets
-from manager.permits.snapshot.request import PermitRequest
-from policy.kube.timestamps import format_time
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.manager.client.inspect.planner import Planner, plan_context
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.inventories import Inventories
+from copyhold.manager.permits.snapshot.build import render_targets
+from copyhold.manager.permits.snapshot.request import PermitRequest
+from copyhold.policy.kube.timestamps import format_time
 
 SAMPLE = "sample"
 """The name of the permit and of its requester."""

@@ -3,27 +3,27 @@
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 
-from apis.kind import Parent
-from apis.meta import Key
-from apis.reasons import Reason
-from apis.record import Record
-from apis.values import value_class
-from manager.client.apply.readers import UserView
-from manager.client.inspect.chart_instances import chart_instances, is_affected
-from manager.client.inspect.claims import with_claims
-from manager.client.inspect.effects import only_effects
-from manager.client.inspect.order_risks import with_order_risks
-from manager.client.inspect.plan import plan
-from manager.client.inspect.plan_report import Omission, OrderRisk, PlanReport, is_settled
-from manager.client.inspect.planner import Planner
-from manager.client.inspect.restarts import with_restarts
-from manager.controller.cache import Cache
-from manager.controller.inventories import Inventories
-from manager.dryrun.folder import Folder, openapi
-from manager.dryrun.overlay import Overlay
-from manager.kube.client import ApiCluster
-from manager.render.coercion import Schemas
-from policy.apply.field_managers import after_apply
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.manager.client.apply.readers import UserView
+from copyhold.manager.client.inspect.chart_instances import chart_instances, is_affected
+from copyhold.manager.client.inspect.claims import with_claims
+from copyhold.manager.client.inspect.effects import only_effects
+from copyhold.manager.client.inspect.order_risks import with_order_risks
+from copyhold.manager.client.inspect.plan import plan
+from copyhold.manager.client.inspect.plan_report import Omission, OrderRisk, PlanReport, is_settled
+from copyhold.manager.client.inspect.planner import Planner
+from copyhold.manager.client.inspect.restarts import with_restarts
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.inventories import Inventories
+from copyhold.manager.dryrun.folder import Folder, openapi
+from copyhold.manager.dryrun.overlay import Overlay
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.render.coercion import Schemas
+from copyhold.policy.apply.field_managers import after_apply
 
 
 @value_class

@@ -1,13 +1,13 @@
 """Finds out whether the controller may watch the source of `copyhold copy`."""
 
-from apis.copyhold.globaltenantresource import KIND
-from apis.meta import Ref
-from apis.problems import Forbidden, Gone
-from manager.client.apply.session import Session
-from manager.kube.permissions import is_allowed_for
-from manager.kube.published_settings import controller_account, read_binding
-from policy.plan.messages.denials import see_rbac
-from policy.rbac.watch_roles import SECRETS, WATCHING
+from copyhold.apis.copyhold.globaltenantresource import KIND
+from copyhold.apis.meta import Ref
+from copyhold.apis.problems import Forbidden, Gone
+from copyhold.manager.client.apply.session import Session
+from copyhold.manager.kube.permissions import is_allowed_for
+from copyhold.manager.kube.published_settings import controller_account, read_binding
+from copyhold.policy.plan.messages.denials import see_rbac
+from copyhold.policy.rbac.watch_roles import SECRETS, WATCHING
 
 _WATCH_PARENTS = {"group": KIND.group, "resource": KIND.plural, "verb": "watch"}
 

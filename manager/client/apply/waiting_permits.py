@@ -2,12 +2,12 @@
 
 from collections.abc import Sequence
 
-from apis.copyhold.resourcepermit import KIND
-from apis.kind import Parent
-from apis.problems import Problem
-from manager.client.apply.session import Session
-from manager.client.inspect.gathering import objects_of
-from policy.permits.approval.template_edits import edit_warnings, template_digest
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Problem
+from copyhold.manager.client.apply.session import Session
+from copyhold.manager.client.inspect.gathering import objects_of
+from copyhold.policy.permits.approval.template_edits import edit_warnings, template_digest
 
 
 async def waiting_permit_warnings(session: Session, parents: Sequence[Parent]) -> list[str]:

@@ -4,14 +4,14 @@ from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from dataclasses import field
 
-from apis.kind import find
-from apis.meta import Key, Manifest, Ref, text_at
-from apis.problems import Gone, Stale
-from apis.values import value_class
-from manager.kube.finalizers import set_finalizers
-from manager.kube.interfaces import Cluster, Resource
-from manager.kube.resources import RBAC_RESOURCES
-from policy.apply.field_managers import (
+from copyhold.apis.kind import find
+from copyhold.apis.meta import Key, Manifest, Ref, text_at
+from copyhold.apis.problems import Gone, Stale
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.finalizers import set_finalizers
+from copyhold.manager.kube.interfaces import Cluster, Resource
+from copyhold.manager.kube.resources import RBAC_RESOURCES
+from copyhold.policy.apply.field_managers import (
     CLIENT_SIDE,
     FIELD_MANAGER,
     LAST_APPLIED_MANAGER,
@@ -20,11 +20,11 @@ from policy.apply.field_managers import (
     entries_before_apply,
     last_applied_patch,
 )
-from policy.apply.offer import is_offer
-from policy.apply.planned_state import check_as_planned
-from policy.kube.deep_json import encode_json
-from policy.rbac.generated import FINALIZER, is_generated
-from policy.rbac.permissions import BINDINGS
+from copyhold.policy.apply.offer import is_offer
+from copyhold.policy.apply.planned_state import check_as_planned
+from copyhold.policy.kube.deep_json import encode_json
+from copyhold.policy.rbac.generated import FINALIZER, is_generated
+from copyhold.policy.rbac.permissions import BINDINGS
 
 CREATE_ONLY = "1"
 """An apply with this resourceVersion fails if the object exists."""

@@ -3,23 +3,23 @@
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
-from apis.intent import Identity
-from apis.kind import Kind, Parent
-from apis.meta import Manifest, Ref
-from apis.problems import Invalid
-from apis.suggest import closest, correction
-from manager.client.capsule.go_templates import translate
-from manager.client.capsule.replications import checked_conversion
-from manager.dryrun.builtin_kinds import plural
-from manager.dryrun.manifests import Found
-from manager.kube.interfaces import Resource
-from manager.permits.validation.template import judge
-from manager.render.pool import Renderer
-from policy.capsule.convert import Conversion
-from policy.capsule.model import KINDS
-from policy.capsule.permit_kinds import TEMPLATES, is_capsules, permit_kind, refusal
-from policy.capsule.permit_template import Converted, convert_template
-from policy.capsule.rbac import needed_verbs, permissions
+from copyhold.apis.intent import Identity
+from copyhold.apis.kind import Kind, Parent
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.problems import Invalid
+from copyhold.apis.suggest import closest, correction
+from copyhold.manager.client.capsule.go_templates import translate
+from copyhold.manager.client.capsule.replications import checked_conversion
+from copyhold.manager.dryrun.builtin_kinds import plural
+from copyhold.manager.dryrun.manifests import Found
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.permits.validation.template import judge
+from copyhold.manager.render.pool import Renderer
+from copyhold.policy.capsule.convert import Conversion
+from copyhold.policy.capsule.model import KINDS
+from copyhold.policy.capsule.permit_kinds import TEMPLATES, is_capsules, permit_kind, refusal
+from copyhold.policy.capsule.permit_template import Converted, convert_template
+from copyhold.policy.capsule.rbac import needed_verbs, permissions
 
 
 @dataclass(slots=True)

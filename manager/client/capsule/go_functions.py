@@ -5,11 +5,11 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from json import dumps
 
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.client.capsule.go_values import STRING, STRINGS, Binding, Unconvertible, Value
-from manager.render.gosyntax import OTHERWISE
-from manager.render.gotemplate.capsule import ALIASES
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.client.capsule.go_values import STRING, STRINGS, Binding, Unconvertible, Value
+from copyhold.manager.render.gosyntax import OTHERWISE
+from copyhold.manager.render.gotemplate.capsule import ALIASES
 
 YAML: Manifest = {"type": "yaml"}
 """The result of `quote`, `toJson` and `toYaml`. It keeps its meaning only if it is written without a further change."""

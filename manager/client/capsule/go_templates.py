@@ -4,16 +4,16 @@ import keyword
 import re
 from collections.abc import Mapping
 
-from manager.client.capsule import go_functions, go_values
-from manager.client.capsule.go_functions import SCALARS, YAML, literal
-from manager.client.capsule.go_values import Binding, Unconvertible, Value
-from manager.render import gogroup
-from manager.render.functions import CLOCKED, GLOBALS
-from manager.render.gotemplate import nodes
-from manager.render.gotemplate.errors import TemplateError
-from manager.render.gotemplate.template import parse
-from manager.render.unknown_names import VARIABLES
-from policy.capsule.permit_template import Form, GoText
+from copyhold.manager.client.capsule import go_functions, go_values
+from copyhold.manager.client.capsule.go_functions import SCALARS, YAML, literal
+from copyhold.manager.client.capsule.go_values import Binding, Unconvertible, Value
+from copyhold.manager.render import gogroup
+from copyhold.manager.render.functions import CLOCKED, GLOBALS
+from copyhold.manager.render.gotemplate import nodes
+from copyhold.manager.render.gotemplate.errors import TemplateError
+from copyhold.manager.render.gotemplate.template import parse
+from copyhold.manager.render.unknown_names import VARIABLES
+from copyhold.policy.capsule.permit_template import Form, GoText
 
 Scope = Mapping[str, Value]
 """Go's variables, with `.` and `$`."""

@@ -8,11 +8,11 @@ from dataclasses import field, replace
 from enum import IntEnum
 from typing import Any
 
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.render import names
-from policy.capsule.permit_model import Reference, Spec
-from policy.capsule.permit_template import PRESERVE, Form
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.render import names
+from copyhold.policy.capsule.permit_model import Reference, Spec
+from copyhold.policy.capsule.permit_template import PRESERVE, Form
 
 STRING: Manifest = {"type": "string"}
 STRINGS: Manifest = {"type": "array", "items": STRING}

@@ -9,22 +9,22 @@ from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import dataclass
 from time import monotonic
 
-from apis.intent import Identity
-from apis.kind import Parent
-from apis.meta import SUCCEEDS, Manifest
-from apis.problems import Blocked, Stale, Unavailable
-from apis.reasons import Reason
-from manager.client.capsule.preflight import Preflight
-from manager.client.capsule.replications import checked_conversion, list_replications, missing, read
-from manager.controller.cache import is_ready
-from manager.controller.handlers import resource_of
-from manager.kube.client import ApiCluster
-from manager.reconcile.state import ready_of
-from manager.render.pool import Renderer
-from policy.capsule.hand_over import BEFORE, UPGRADE, entanglements, prepared, prunes, status_account
-from policy.capsule.model import NATIVE_KINDS
-from policy.capsule.rbac import account_of
-from policy.capsule.replications import is_replicated, listed_targets, manager_prefix
+from copyhold.apis.intent import Identity
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import SUCCEEDS, Manifest
+from copyhold.apis.problems import Blocked, Stale, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.capsule.preflight import Preflight
+from copyhold.manager.client.capsule.replications import checked_conversion, list_replications, missing, read
+from copyhold.manager.controller.cache import is_ready
+from copyhold.manager.controller.handlers import resource_of
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.reconcile.state import ready_of
+from copyhold.manager.render.pool import Renderer
+from copyhold.policy.capsule.hand_over import BEFORE, UPGRADE, entanglements, prepared, prunes, status_account
+from copyhold.policy.capsule.model import NATIVE_KINDS
+from copyhold.policy.capsule.rbac import account_of
+from copyhold.policy.capsule.replications import is_replicated, listed_targets, manager_prefix
 
 MOST_OBSTACLES = 20
 """The maximum number of reasons that a refusal lists."""

@@ -4,35 +4,35 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 
-from apis import capsule
-from apis.intent import Deletion
-from apis.kind import Parent
-from apis.meta import Key
-from apis.reasons import Reason
-from manager.client.inspect.plan import Planner, plan
-from manager.client.inspect.plan_report import PlannedTarget, PlanReport
-from manager.common.pacing import gathered
-from manager.dryrun.folder import Folder
-from manager.dryrun.manifests import Found
-from manager.dryrun.overlay import Overlay
-from manager.dryrun.preview import DryRun, Preview
-from manager.kube.client import ApiCluster
-from manager.kube.permissions import is_allowed_for
-from manager.reconcile.planning.live import resource_of
-from manager.render.coercion import Schemas
-from manager.render.pool import Renderer
-from policy.account import Accounts
-from policy.capsule.hand_over import UPGRADE, argument, status_account, unrendered_fields
-from policy.capsule.rbac import account_of
-from policy.capsule.replications import listed_targets, manager_prefix
-from policy.plan.decide import Decision, Owner
-from policy.rbac.permissions import WRITE
-from policy.settings import assumed_settings
-from policy.ssa.fields import at, steps
-from policy.ssa.ownership import observe
-from policy.ssa.payload import Desired
-from policy.ssa.predecessor import Predecessor
-from policy.tenancy import TenantSource, labels_of
+from copyhold.apis import capsule
+from copyhold.apis.intent import Deletion
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.inspect.plan import Planner, plan
+from copyhold.manager.client.inspect.plan_report import PlannedTarget, PlanReport
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.dryrun.folder import Folder
+from copyhold.manager.dryrun.manifests import Found
+from copyhold.manager.dryrun.overlay import Overlay
+from copyhold.manager.dryrun.preview import DryRun, Preview
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.permissions import is_allowed_for
+from copyhold.manager.reconcile.planning.live import resource_of
+from copyhold.manager.render.coercion import Schemas
+from copyhold.manager.render.pool import Renderer
+from copyhold.policy.account import Accounts
+from copyhold.policy.capsule.hand_over import UPGRADE, argument, status_account, unrendered_fields
+from copyhold.policy.capsule.rbac import account_of
+from copyhold.policy.capsule.replications import listed_targets, manager_prefix
+from copyhold.policy.plan.decide import Decision, Owner
+from copyhold.policy.rbac.permissions import WRITE
+from copyhold.policy.settings import assumed_settings
+from copyhold.policy.ssa.fields import at, steps
+from copyhold.policy.ssa.ownership import observe
+from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.ssa.predecessor import Predecessor
+from copyhold.policy.tenancy import TenantSource, labels_of
 
 _ALIGN = "wait for Capsule's next resync, or avoid the differences that the guide Migrating from Capsule lists"
 

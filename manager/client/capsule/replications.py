@@ -2,17 +2,17 @@
 
 from dataclasses import replace
 
-from apis import capsule
-from apis.intent import Identity
-from apis.kind import Kind, Parent
-from apis.problems import Gone, Invalid
-from apis.reasons import Reason
-from manager.controller.handlers import resource_of
-from manager.kube.interfaces import ClusterReader
-from manager.render.pool import Renderer
-from policy.capsule.convert import Conversion, convert
-from policy.capsule.hand_over import as_written
-from policy.capsule.model import KINDS
+from copyhold.apis import capsule
+from copyhold.apis.intent import Identity
+from copyhold.apis.kind import Kind, Parent
+from copyhold.apis.problems import Gone, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.controller.handlers import resource_of
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.render.pool import Renderer
+from copyhold.policy.capsule.convert import Conversion, convert
+from copyhold.policy.capsule.hand_over import as_written
+from copyhold.policy.capsule.model import KINDS
 
 
 async def list_replications(reader: ClusterReader, namespace: str = "") -> list[Parent]:

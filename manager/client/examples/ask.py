@@ -4,15 +4,15 @@ import json
 from datetime import datetime, timedelta
 from typing import Any
 
-from apis.copyhold.duration import extended_seconds
-from apis.copyhold.permitstatus import Phase
-from apis.copyhold.resourcepermit import TRANSITION
-from apis.problems import Forbidden
-from apis.reasons import Reason
-from manager.client.examples.script import Approve, TransitionRequest
-from manager.kube.dynamic import DynamicClient
-from manager.permits.status import digest_of
-from policy.kube.timestamps import format_time
+from copyhold.apis.copyhold.duration import extended_seconds
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.copyhold.resourcepermit import TRANSITION
+from copyhold.apis.problems import Forbidden
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.examples.script import Approve, TransitionRequest
+from copyhold.manager.kube.dynamic import DynamicClient
+from copyhold.manager.permits.status import digest_of
+from copyhold.policy.kube.timestamps import format_time
 
 
 async def ask(editor: DynamicClient, phase: Phase, wanted: TransitionRequest, now: datetime, *, manager: str = "") -> None:

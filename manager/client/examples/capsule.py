@@ -2,11 +2,11 @@
 
 from dataclasses import replace
 
-from apis import capsule
-from apis.meta import Manifest, Ref, text_at
-from manager.client.examples.example import Setup
-from manager.kube.dynamic import DynamicClient
-from policy.tenancy import CAPSULE_CRD, as_member, is_capsule_tenant
+from copyhold.apis import capsule
+from copyhold.apis.meta import Manifest, Ref, text_at
+from copyhold.manager.client.examples.example import Setup
+from copyhold.manager.kube.dynamic import DynamicClient
+from copyhold.policy.tenancy import CAPSULE_CRD, as_member, is_capsule_tenant
 
 _SCHEMA = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
 

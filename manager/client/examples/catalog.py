@@ -4,8 +4,8 @@ import re
 import shlex
 from pathlib import Path
 
-from apis.problems import Invalid
-from apis.reasons import Reason
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
 
 DEFAULT = "quota"
 
@@ -13,7 +13,7 @@ DEFAULT = "quota"
 def root() -> Path:
     """The folder with the examples. The wheel has it in this package, and an editable install uses the checkout."""
     bundled = Path(__file__).with_name("bundled")
-    return bundled if bundled.is_dir() else Path(__file__).parents[3] / "examples"
+    return bundled if bundled.is_dir() else Path(__file__).parents[4] / "examples"
 
 
 def names() -> list[str]:

@@ -3,15 +3,24 @@
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from apis.kind import Parent, find
-from apis.meta import Manifest, Ref
-from manager.client.examples.diff import difference, field, fingerprint, format_value, managers, secret, unified_diff
-from manager.client.examples.script import ConditionIs, Expect, Impersonate, ObjectRef, Owners, Permission, PhaseIs, Value
-from manager.kube.dynamic import DynamicClient
-from manager.permits.status import phase_of, status_of
-from policy.account import AUTHENTICATED, groups_of
-from policy.kube.conditions import ready_of
-from policy.permits.audit.trail import end_entry
+from copyhold.apis.kind import Parent, find
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.manager.client.examples.diff import difference, field, fingerprint, format_value, managers, secret, unified_diff
+from copyhold.manager.client.examples.script import (
+    ConditionIs,
+    Expect,
+    Impersonate,
+    ObjectRef,
+    Owners,
+    Permission,
+    PhaseIs,
+    Value,
+)
+from copyhold.manager.kube.dynamic import DynamicClient
+from copyhold.manager.permits.status import phase_of, status_of
+from copyhold.policy.account import AUTHENTICATED, groups_of
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.permits.audit.trail import end_entry
 
 
 class ExampleChecker:

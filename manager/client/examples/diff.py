@@ -10,10 +10,10 @@ import hashlib
 from collections.abc import Iterator
 from typing import Any
 
-from apis.meta import Manifest
-from manager.common.yaml_writer import compact_yaml
-from policy.ssa.fields import at, steps
-from policy.ssa.ownership import paths
+from copyhold.apis.meta import Manifest
+from copyhold.manager.common.yaml_writer import compact_yaml
+from copyhold.policy.ssa.fields import at, steps
+from copyhold.policy.ssa.ownership import paths
 
 ABSENT = None
 """The value that represents an absent field."""

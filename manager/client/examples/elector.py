@@ -2,9 +2,9 @@
 
 from collections.abc import Iterable
 
-from apis.meta import Ref
-from manager.controller.cache import Cache
-from manager.election.elector import NoElection
+from copyhold.apis.meta import Ref
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.election.elector import NoElection
 
 
 class ExampleElector(NoElection):

@@ -14,23 +14,23 @@ from typing import Any
 import yaml
 from pydantic import ValidationError
 
-from apis.copyhold import globalresourcepermittemplate, resourcepermit, resourcepermittemplate
-from apis.intent import Family, Identity
-from apis.invalid import explain
-from apis.kind import NATIVE, find
-from apis.meta import Key, Manifest, Ref
-from apis.optional_kinds import V2_TEMPLATE
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.client.examples.roles import bound_roles
-from manager.client.examples.script import Script, ScriptStep
-from manager.client.inspect.inputs import check_served
-from manager.dryrun.files import parse_one, read_text
-from manager.dryrun.manifests import Found, read
-from policy.account import by_family
-from policy.plan.order import rank
-from policy.ssa.fields import at
+from copyhold.apis.copyhold import globalresourcepermittemplate, resourcepermit, resourcepermittemplate
+from copyhold.apis.intent import Family, Identity
+from copyhold.apis.invalid import explain
+from copyhold.apis.kind import NATIVE, find
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.optional_kinds import V2_TEMPLATE
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.client.examples.roles import bound_roles
+from copyhold.manager.client.examples.script import Script, ScriptStep
+from copyhold.manager.client.inspect.inputs import check_served
+from copyhold.manager.dryrun.files import parse_one, read_text
+from copyhold.manager.dryrun.manifests import Found, read
+from copyhold.policy.account import by_family
+from copyhold.policy.plan.order import rank
+from copyhold.policy.ssa.fields import at
 
 EXPECT, PARENT, CLUSTER = "expect.yaml", "parent.yaml", "cluster"
 LARGEST = 4 * 1024 * 1024

@@ -3,21 +3,21 @@
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 
-from apis.intent import Family, Identity
-from apis.kind import NATIVE, find
-from apis.meta import Key, Manifest, Ref
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.client.examples.example import CLUSTER, EXPECT, PARENT, Setup, accounts_of, script
-from manager.client.examples.script import Script
-from manager.client.examples.users import users_of
-from manager.client.inspect.inputs import check_served, copyhold_objects
-from manager.dryrun.files import name_of, read_text
-from manager.dryrun.manifests import Found, Skipped, helm_hook_warnings, is_script, scan
-from policy.plan.order import rank
-from policy.ssa.payload import SERVER_SET
-from policy.tenancy import TenantSource
+from copyhold.apis.intent import Family, Identity
+from copyhold.apis.kind import NATIVE, find
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.client.examples.example import CLUSTER, EXPECT, PARENT, Setup, accounts_of, script
+from copyhold.manager.client.examples.script import Script
+from copyhold.manager.client.examples.users import users_of
+from copyhold.manager.client.inspect.inputs import check_served, copyhold_objects
+from copyhold.manager.dryrun.files import name_of, read_text
+from copyhold.manager.dryrun.manifests import Found, Skipped, helm_hook_warnings, is_script, scan
+from copyhold.policy.plan.order import rank
+from copyhold.policy.ssa.payload import SERVER_SET
+from copyhold.policy.tenancy import TenantSource
 
 SHOWN = 10
 """The maximum number of skipped files that one note lists."""

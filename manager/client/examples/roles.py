@@ -6,8 +6,8 @@ from pathlib import Path
 
 import yaml
 
-from apis.meta import Manifest
-from policy.permits.permissions.roles import Role
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.permissions.roles import Role
 
 SHIPPED = Path(__file__).with_name("roles-users.yaml")
 

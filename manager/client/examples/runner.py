@@ -13,33 +13,33 @@ from functools import partial
 from secrets import token_hex
 from time import monotonic
 
-from apis.copyhold.duration import seconds
-from apis.kind import find
-from apis.meta import ACCOUNTS_NAMESPACE, Key, Manifest, Ref
-from apis.problems import Blocked, Gone, Invalid, Problem
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.admission.serve import Serving
-from manager.admission.webhooks import WebhookScope
-from manager.app.inprocess import InProcess, OffsetClock, Wiring, in_process, rest
-from manager.app.local_webhook import LOOPBACK, LocalWebhook, wait_for_webhook
-from manager.client.examples.ask import ask
-from manager.client.examples.capsule import admitted, with_tenants_first
-from manager.client.examples.checker import ExampleChecker
-from manager.client.examples.elector import ExampleElector
-from manager.client.examples.example import CLUSTER, Example
-from manager.client.examples.roles import restarter_roles
-from manager.client.examples.script import Expect, ScriptStep
-from manager.client.install.installer import install, temporary_install
-from manager.client.install.uninstall import managers
-from manager.controller.cache import Cache
-from manager.kube.client import ApiCluster
-from manager.kube.dynamic import RETRY_INTERVAL, RETRY_TIMEOUT, DynamicClient, with_retries
-from manager.render.helm.charts import Charts
-from manager.transport.client import Client
-from manager.transport.endpoint import Endpoint
-from policy.settings import ControllerSettings
-from policy.tenancy import TenantSource
+from copyhold.apis.copyhold.duration import seconds
+from copyhold.apis.kind import find
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE, Key, Manifest, Ref
+from copyhold.apis.problems import Blocked, Gone, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.admission.serve import Serving
+from copyhold.manager.admission.webhooks import WebhookScope
+from copyhold.manager.app.inprocess import InProcess, OffsetClock, Wiring, in_process, rest
+from copyhold.manager.app.local_webhook import LOOPBACK, LocalWebhook, wait_for_webhook
+from copyhold.manager.client.examples.ask import ask
+from copyhold.manager.client.examples.capsule import admitted, with_tenants_first
+from copyhold.manager.client.examples.checker import ExampleChecker
+from copyhold.manager.client.examples.elector import ExampleElector
+from copyhold.manager.client.examples.example import CLUSTER, Example
+from copyhold.manager.client.examples.roles import restarter_roles
+from copyhold.manager.client.examples.script import Expect, ScriptStep
+from copyhold.manager.client.install.installer import install, temporary_install
+from copyhold.manager.client.install.uninstall import managers
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.dynamic import RETRY_INTERVAL, RETRY_TIMEOUT, DynamicClient, with_retries
+from copyhold.manager.render.helm.charts import Charts
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.endpoint import Endpoint
+from copyhold.policy.settings import ControllerSettings
+from copyhold.policy.tenancy import TenantSource
 
 AGES = timedelta(days=36500)
 """A time that is longer than the retention of any permit."""

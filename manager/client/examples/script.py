@@ -5,11 +5,11 @@ from typing import Annotated, Any, Self
 
 from pydantic import AfterValidator, BeforeValidator, Field, model_validator
 
-from apis.copyhold.duration import validate_duration, validate_extended
-from apis.copyhold.permitstatus import Phase
-from apis.copyhold.resourcepermit import KIND
-from apis.meta import GROUP, Manifest, Model, Ref, split_api_version
-from policy.tenancy import TenantSource
+from copyhold.apis.copyhold.duration import validate_duration, validate_extended
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.meta import GROUP, Manifest, Model, Ref, split_api_version
+from copyhold.policy.tenancy import TenantSource
 
 WITHIN = "20s"
 """The default timeout of an expectation."""

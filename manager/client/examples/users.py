@@ -2,9 +2,9 @@
 
 from collections.abc import Iterable
 
-from apis.meta import RBAC, Manifest, Ref
-from manager.client.examples.script import Script
-from policy.permits.permissions.roles import BINDINGS, Binding
+from copyhold.apis.meta import RBAC, Manifest, Ref
+from copyhold.manager.client.examples.script import Script
+from copyhold.policy.permits.permissions.roles import BINDINGS, Binding
 
 
 def users_of(scripts: Iterable[Script], objects: Iterable[Manifest]) -> dict[str, tuple[str, ...]]:

@@ -3,20 +3,20 @@
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from apis.meta import Manifest, text_at
-from apis.reasons import Reason
-from manager.client.inspect.plan_report import PlannedTarget
-from manager.client.inspect.prediction import Prediction
-from manager.kube.interfaces import ClusterReader
-from manager.reconcile.planning.plan_context import PlanRequest
-from manager.reconcile.planning.planner import Proposal, propose_outside
-from manager.reconcile.pruning.bindings import read_binding, read_subjects
-from manager.reconcile.pruning.revocation import judge_access
-from policy.kube.contents import is_binding
-from policy.plan.decide import Owner, Verb
-from policy.plan.writing.write_options import has_merged, list_member
-from policy.removal.access import AccessRule, Unfinished, is_unapplied
-from policy.ssa.merge_lists import own_entries
+from copyhold.apis.meta import Manifest, text_at
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.inspect.plan_report import PlannedTarget
+from copyhold.manager.client.inspect.prediction import Prediction
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.reconcile.planning.plan_context import PlanRequest
+from copyhold.manager.reconcile.planning.planner import Proposal, propose_outside
+from copyhold.manager.reconcile.pruning.bindings import read_binding, read_subjects
+from copyhold.manager.reconcile.pruning.revocation import judge_access
+from copyhold.policy.kube.contents import is_binding
+from copyhold.policy.plan.decide import Owner, Verb
+from copyhold.policy.plan.writing.write_options import has_merged, list_member
+from copyhold.policy.removal.access import AccessRule, Unfinished, is_unapplied
+from copyhold.policy.ssa.merge_lists import own_entries
 
 
 async def with_subjects(reader: ClusterReader, owner: Owner, target: PlannedTarget) -> PlannedTarget:

@@ -6,15 +6,15 @@ from dataclasses import replace
 from itertools import takewhile
 from typing import NamedTuple
 
-from apis.kind import Parent
-from apis.meta import Key, Manifest
-from apis.reasons import Reason
-from apis.record import Record
-from manager.client.inspect.plan_report import PlannedTarget, PlanReport, Wait
-from manager.reconcile.rendering.sources import Source
-from policy.plan.decide import PRUNES, Verb
-from policy.removal.containers import containers_of
-from policy.ssa.outcomes import after_orphan, after_release
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.manager.client.inspect.plan_report import PlannedTarget, PlanReport, Wait
+from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.policy.plan.decide import PRUNES, Verb
+from copyhold.policy.removal.containers import containers_of
+from copyhold.policy.ssa.outcomes import after_orphan, after_release
 
 TENANCY = frozenset({("", "Namespace"), ("copyhold.dev", "Tenant"), ("capsule.clastix.io", "Tenant")})
 """The kinds on which the scope of every parent may depend."""

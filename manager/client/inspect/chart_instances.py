@@ -4,22 +4,22 @@ from collections.abc import Collection
 from contextlib import suppress
 from dataclasses import replace
 
-from apis.intent import Family
-from apis.kind import Parent
-from apis.meta import Key, Manifest
-from apis.problems import Problem
-from manager.client.inspect.aftermath import TENANCY
-from manager.client.inspect.gathering import gather
-from manager.client.inspect.plan import plan_parents
-from manager.client.inspect.planner import Planner
-from manager.controller.cache import Cache
-from manager.controller.inventories import Inventories
-from manager.dryrun.layer import Layer
-from manager.dryrun.preview import no_preview
-from manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
-from manager.render.helm.archives import Archive
-from manager.render.helm.charts import ChartRef, Charts, Release, RepositoryUnreachable
-from policy.removal.containers import NAMESPACE, is_container
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Problem
+from copyhold.manager.client.inspect.aftermath import TENANCY
+from copyhold.manager.client.inspect.gathering import gather
+from copyhold.manager.client.inspect.plan import plan_parents
+from copyhold.manager.client.inspect.planner import Planner
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.inventories import Inventories
+from copyhold.manager.dryrun.layer import Layer
+from copyhold.manager.dryrun.preview import no_preview
+from copyhold.manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
+from copyhold.manager.render.helm.archives import Archive
+from copyhold.manager.render.helm.charts import ChartRef, Charts, Release, RepositoryUnreachable
+from copyhold.policy.removal.containers import NAMESPACE, is_container
 
 
 class _Unpulled(Charts):

@@ -3,15 +3,15 @@
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from apis.meta import Key
-from apis.problems import Forbidden, Problem
-from manager.client.inspect.plan_report import Claims, PlannedTarget, PlanReport
-from manager.client.inspect.planner import Planner
-from manager.common.pacing import gathered
-from manager.dryrun.deletions import Deletions
-from manager.kube.interfaces import ClusterReader, Resource
-from policy.plan.decide import Verb
-from policy.removal.containers import NAMESPACE
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Forbidden, Problem
+from copyhold.manager.client.inspect.plan_report import Claims, PlannedTarget, PlanReport
+from copyhold.manager.client.inspect.planner import Planner
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.dryrun.deletions import Deletions
+from copyhold.manager.kube.interfaces import ClusterReader, Resource
+from copyhold.policy.plan.decide import Verb
+from copyhold.policy.removal.containers import NAMESPACE
 
 _CLAIMS = Resource("", "v1", "PersistentVolumeClaim", "persistentvolumeclaims", namespaced=True)
 

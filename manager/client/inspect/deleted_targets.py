@@ -3,14 +3,14 @@
 from collections.abc import Mapping
 from dataclasses import replace
 
-from apis.meta import Key
-from apis.reasons import Reason
-from apis.record import Record
-from manager.client.inspect.plan_report import PlannedTarget, PlanReport
-from manager.dryrun.deletions import Deletions
-from manager.dryrun.preview import Preview
-from manager.kube.interfaces import ClusterReader
-from policy.plan.decision import Decision, Item, Verb
+from copyhold.apis.meta import Key
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.manager.client.inspect.plan_report import PlannedTarget, PlanReport
+from copyhold.manager.dryrun.deletions import Deletions
+from copyhold.manager.dryrun.preview import Preview
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.policy.plan.decision import Decision, Item, Verb
 
 
 def with_deleted_targets(report: PlanReport, records: Mapping[Key, Record], reader: ClusterReader) -> PlanReport:

@@ -3,13 +3,13 @@
 from collections.abc import Collection, Hashable, Sequence
 from dataclasses import replace
 
-from apis.meta import Key
-from apis.problems import Problem
-from manager.client.inspect.gathering import gather
-from manager.client.inspect.plan import plan_parents
-from manager.client.inspect.plan_report import PlannedTarget, PlanReport, PlanState, is_settled, is_unchanged
-from manager.client.inspect.planner import Planner
-from manager.reconcile.planning.plan_context import UnitProblem
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Problem
+from copyhold.manager.client.inspect.gathering import gather
+from copyhold.manager.client.inspect.plan import plan_parents
+from copyhold.manager.client.inspect.plan_report import PlannedTarget, PlanReport, PlanState, is_settled, is_unchanged
+from copyhold.manager.client.inspect.planner import Planner
+from copyhold.manager.reconcile.planning.plan_context import UnitProblem
 
 UNRENDERED = "the targets that it can no longer render stay as they are"
 

@@ -10,36 +10,36 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
-from apis.copyhold.globaltenantresource import KIND as GLOBAL
-from apis.kind import Parent
-from apis.meta import FAIL_SAFE_PREFIX, Key, Manifest
-from apis.problems import Forbidden, Gone, Invalid, Problem
-from apis.reasons import Reason
-from apis.record import Record
-from apis.values import value_class
-from manager.client.inspect.gathering import gather
-from manager.client.inspect.influence import Effect, Influence, Probe, influences, render_target
-from manager.client.inspect.plan import Planner, acting, plan_context, select_parents
-from manager.client.inspect.plan_report import Omission
-from manager.client.inspect.removals import Removal, removal, removal_notes
-from manager.client.inspect.source_map import SourceLocation, locate
-from manager.controller.cache import Cache
-from manager.controller.inventories import Inventories
-from manager.dryrun.folder import Folder
-from manager.dryrun.user_reads import Unreadable
-from manager.kube.interfaces import ClusterReader, Resource
-from manager.kube.restmapper import the_one
-from manager.reconcile.planning.plan_context import PlanRequest, frozen_units
-from policy.findings.absence import absence
-from policy.findings.coverage import Coverage, Service, coverage
-from policy.findings.exclusions import selected_sources, source_exclusion
-from policy.overview.unlocking import unlocking_options
-from policy.plan.producers.causes import PARENT_DELETION, Cause, causes, withdrawn
-from policy.ssa.fields import Holder, Path, at, holders, steps
-from policy.ssa.masking import mask_targets
-from policy.ssa.origin import display_title, origins
-from policy.ssa.ownership import Holding, field_manager, is_library, library_title, observe
-from policy.tenancy import reserved_namespaces
+from copyhold.apis.copyhold.globaltenantresource import KIND as GLOBAL
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import FAIL_SAFE_PREFIX, Key, Manifest
+from copyhold.apis.problems import Forbidden, Gone, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.manager.client.inspect.gathering import gather
+from copyhold.manager.client.inspect.influence import Effect, Influence, Probe, influences, render_target
+from copyhold.manager.client.inspect.plan import Planner, acting, plan_context, select_parents
+from copyhold.manager.client.inspect.plan_report import Omission
+from copyhold.manager.client.inspect.removals import Removal, removal, removal_notes
+from copyhold.manager.client.inspect.source_map import SourceLocation, locate
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.inventories import Inventories
+from copyhold.manager.dryrun.folder import Folder
+from copyhold.manager.dryrun.user_reads import Unreadable
+from copyhold.manager.kube.interfaces import ClusterReader, Resource
+from copyhold.manager.kube.restmapper import the_one
+from copyhold.manager.reconcile.planning.plan_context import PlanRequest, frozen_units
+from copyhold.policy.findings.absence import absence
+from copyhold.policy.findings.coverage import Coverage, Service, coverage
+from copyhold.policy.findings.exclusions import selected_sources, source_exclusion
+from copyhold.policy.overview.unlocking import unlocking_options
+from copyhold.policy.plan.producers.causes import PARENT_DELETION, Cause, causes, withdrawn
+from copyhold.policy.ssa.fields import Holder, Path, at, holders, steps
+from copyhold.policy.ssa.masking import mask_targets
+from copyhold.policy.ssa.origin import display_title, origins
+from copyhold.policy.ssa.ownership import Holding, field_manager, is_library, library_title, observe
+from copyhold.policy.tenancy import reserved_namespaces
 
 PERMIT_END = "the permit removes the target when it ends or is deleted, without a wait or a confirmation"
 PERMIT_RELEASE = "the permit releases its fields when it ends or is deleted, and the object stays"

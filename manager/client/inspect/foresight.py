@@ -3,23 +3,23 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from apis.kind import Parent
-from apis.meta import Key, Manifest
-from apis.record import Record
-from manager.client.inspect.aftermath import TENANCY, Aftermath
-from manager.client.inspect.plan_report import PlannedTarget, Wait
-from manager.controller.cache import Cache
-from manager.controller.inventories import Inventories
-from manager.dryrun.folder import selected_name, selector_of
-from manager.dryrun.layer import Layer
-from manager.dryrun.object_names import key_of
-from manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
-from manager.kube.resources import CAPSULE_TENANTS
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.reporting.status import next_parents
-from policy.plan.decide import Decision, Verb
-from policy.removal.containers import is_container
-from policy.tenancy import Tenancy, TenantSource, labels_of
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.record import Record
+from copyhold.manager.client.inspect.aftermath import TENANCY, Aftermath
+from copyhold.manager.client.inspect.plan_report import PlannedTarget, Wait
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.inventories import Inventories
+from copyhold.manager.dryrun.folder import selected_name, selector_of
+from copyhold.manager.dryrun.layer import Layer
+from copyhold.manager.dryrun.object_names import key_of
+from copyhold.manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
+from copyhold.manager.kube.resources import CAPSULE_TENANTS
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.reporting.status import next_parents
+from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.removal.containers import is_container
+from copyhold.policy.tenancy import Tenancy, TenantSource, labels_of
 
 
 class Foresight(Layer):

@@ -4,21 +4,21 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
 
-from apis import capsule
-from apis.copyhold.tenant import KIND as TENANT
-from apis.intent import Family
-from apis.kind import EVERY, Kind, Parent, kinds
-from apis.meta import Manifest, Ref
-from apis.problems import Blocked, Problem
-from apis.reasons import Reason
-from manager.client.inspect.plan_report import Omission
-from manager.controller.cache import Cache
-from manager.dryrun.folder import is_unapplied
-from manager.dryrun.user_reads import Unreadable
-from manager.kube.interfaces import ClusterReader
-from manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
-from policy.settings import DEFAULTS, ControllerSettings
-from policy.tenancy import TenantSource, as_member, labels_of, why_unknown
+from copyhold.apis import capsule
+from copyhold.apis.copyhold.tenant import KIND as TENANT
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import EVERY, Kind, Parent, kinds
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.problems import Blocked, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.inspect.plan_report import Omission
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.dryrun.folder import is_unapplied
+from copyhold.manager.dryrun.user_reads import Unreadable
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
+from copyhold.policy.settings import DEFAULTS, ControllerSettings
+from copyhold.policy.tenancy import TenantSource, as_member, labels_of, why_unknown
 
 
 @dataclass(slots=True)

@@ -9,28 +9,28 @@ from dataclasses import replace
 from enum import StrEnum
 from typing import Any
 
-from apis.intent import Family, Intent
-from apis.kind import Parent
-from apis.meta import Key, Manifest
-from apis.parts import is_single
-from apis.problems import Problem
-from apis.record import Record
-from apis.values import value_class
-from manager.dryrun.preview import changes
-from manager.kube.interfaces import Actor
-from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
-from manager.reconcile.planning.planner import owner_of
-from manager.reconcile.rendering.desired import Rendering, render
-from manager.reconcile.rendering.sources import Inputs
-from manager.stakater.library import library
-from manager.stakater.rendering import TemplateSource
-from policy.account import account
-from policy.kube.deep_json import expanded
-from policy.kube.goscalars import is_bool, is_float
-from policy.plan.mentions import unit_for
-from policy.ssa.fields import Path, at
-from policy.ssa.payload import Desired
-from policy.tenancy import select
+from copyhold.apis.intent import Family, Intent
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.parts import is_single
+from copyhold.apis.problems import Problem
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.manager.dryrun.preview import changes
+from copyhold.manager.kube.interfaces import Actor
+from copyhold.manager.reconcile.planning.plan_context import PlanContext, PlanRequest
+from copyhold.manager.reconcile.planning.planner import owner_of
+from copyhold.manager.reconcile.rendering.desired import Rendering, render
+from copyhold.manager.reconcile.rendering.sources import Inputs
+from copyhold.manager.stakater.library import library
+from copyhold.manager.stakater.rendering import TemplateSource
+from copyhold.policy.account import account
+from copyhold.policy.kube.deep_json import expanded
+from copyhold.policy.kube.goscalars import is_bool, is_float
+from copyhold.policy.plan.mentions import unit_for
+from copyhold.policy.ssa.fields import Path, at
+from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.tenancy import select
 
 
 class Effect(StrEnum):

@@ -3,19 +3,19 @@
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from apis.copyhold.common import SHARING_GROUP
-from apis.intent import Family
-from apis.kind import EVERY, Kind, Parent, find, kinds
-from apis.meta import ACCOUNTS_NAMESPACE, GROUP, Ref, text_at
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.suggest import closest, correction, did_you_mean, did_you_mean_kind
-from manager.dryrun.builtin_kinds import well_known
-from manager.dryrun.folder import Folder, declared_kinds, is_crd
-from manager.dryrun.manifests import Found
-from manager.dryrun.preview import no_preview
-from manager.dryrun.validation import Validating, crd_errors
-from manager.kube.interfaces import Resource
+from copyhold.apis.copyhold.common import SHARING_GROUP
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import EVERY, Kind, Parent, find, kinds
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE, GROUP, Ref, text_at
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.suggest import closest, correction, did_you_mean, did_you_mean_kind
+from copyhold.manager.dryrun.builtin_kinds import well_known
+from copyhold.manager.dryrun.folder import Folder, declared_kinds, is_crd
+from copyhold.manager.dryrun.manifests import Found
+from copyhold.manager.dryrun.preview import no_preview
+from copyhold.manager.dryrun.validation import Validating, crd_errors
+from copyhold.manager.kube.interfaces import Resource
 
 COMMON_NAMES = frozenset({"Tenant", "Template", "TemplateInstance"})
 """Kinds that other projects have too, such as Capsule and OpenShift."""

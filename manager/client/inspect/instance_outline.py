@@ -3,19 +3,19 @@
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from apis.intent import Family, Group, Identity, Query
-from apis.kind import Kind, Parent, find
-from apis.meta import Key, Manifest
-from apis.values import value_class
-from manager.client.inspect import rendered
-from manager.client.inspect.plan_report import PlanReport
-from manager.client.inspect.planner import Planner
-from manager.dryrun.folder import Folder
-from manager.dryrun.layer import Layer
-from manager.dryrun.manifests import Found
-from manager.dryrun.overlay import Overlay
-from manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
-from policy.rbac.placeholders import UNKNOWN
+from copyhold.apis.intent import Family, Group, Identity, Query
+from copyhold.apis.kind import Kind, Parent, find
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.client.inspect import rendered
+from copyhold.manager.client.inspect.plan_report import PlanReport
+from copyhold.manager.client.inspect.planner import Planner
+from copyhold.manager.dryrun.folder import Folder
+from copyhold.manager.dryrun.layer import Layer
+from copyhold.manager.dryrun.manifests import Found
+from copyhold.manager.dryrun.overlay import Overlay
+from copyhold.manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
+from copyhold.policy.rbac.placeholders import UNKNOWN
 
 
 @value_class
@@ -90,7 +90,7 @@ async def _plans(planner: Planner, parents: Sequence[Parent]) -> Sequence[PlanRe
     names = ["/".join(filter(None, (each.kind.crd_name, each.namespace, each.name))) for each in parents]
     if not names:
         return ()
-    from manager.client.inspect.plan import plan  # the roles of other kinds need no planner, which takes long to import
+    from copyhold.manager.client.inspect.plan import plan  # the roles of other kinds need no planner, which takes long to import
 
     return await plan(planner, names)
 

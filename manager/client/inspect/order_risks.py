@@ -4,20 +4,20 @@ from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import replace
 
-from apis.kind import Parent
-from apis.meta import Key
-from apis.reasons import Reason
-from manager.client.inspect.aftermath import TENANCY
-from manager.client.inspect.gathering import gather
-from manager.client.inspect.plan import plan_parents
-from manager.client.inspect.plan_report import CONFIRMATION, OrderRisk, PlannedTarget, PlanReport
-from manager.client.inspect.planner import Planner
-from manager.dryrun.partial_change import PartialChange
-from manager.dryrun.preview import Preview, preview_of
-from manager.kube.interfaces import ClusterReader
-from policy.apply.ordering import Keys, Order, in_order, intermediate_states, safe_order
-from policy.plan.decide import Decision, Owner
-from policy.plan.messages.failures import some
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.inspect.aftermath import TENANCY
+from copyhold.manager.client.inspect.gathering import gather
+from copyhold.manager.client.inspect.plan import plan_parents
+from copyhold.manager.client.inspect.plan_report import CONFIRMATION, OrderRisk, PlannedTarget, PlanReport
+from copyhold.manager.client.inspect.planner import Planner
+from copyhold.manager.dryrun.partial_change import PartialChange
+from copyhold.manager.dryrun.preview import Preview, preview_of
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.policy.apply.ordering import Keys, Order, in_order, intermediate_states, safe_order
+from copyhold.policy.plan.decide import Decision, Owner
+from copyhold.policy.plan.messages.failures import some
 
 
 async def with_order_risks(planner: Planner, reports: Sequence[PlanReport]) -> Sequence[PlanReport]:

@@ -5,25 +5,25 @@ from contextlib import nullcontext
 from dataclasses import replace
 from functools import partial
 
-from apis.intent import Family
-from apis.kind import Parent
-from apis.problems import Problem
-from apis.reasons import Reason
-from apis.record import Record
-from manager.client.inspect.access import only_access, with_revocations
-from manager.client.inspect.deleted_targets import with_deleted_targets
-from manager.client.inspect.foresight import Foresight
-from manager.client.inspect.plan_report import PlannedTarget, PlanReport, PlanState, Wait
-from manager.client.inspect.plan_waves import with_waves
-from manager.client.inspect.planner import Planner, acting, plan_context
-from manager.client.inspect.prediction import Prediction
-from manager.client.inspect.target_previews import TargetPreviews
-from manager.client.inspect.unknown_fields import unknown_fields, unknown_template_fields
-from manager.client.inspect.waits import waiting, while_cordoned
-from manager.client.inspect.withheld_changes import with_withheld_changes
-from manager.controller.cache import Cache
-from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
-from manager.reconcile.planning.planner import (
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.manager.client.inspect.access import only_access, with_revocations
+from copyhold.manager.client.inspect.deleted_targets import with_deleted_targets
+from copyhold.manager.client.inspect.foresight import Foresight
+from copyhold.manager.client.inspect.plan_report import PlannedTarget, PlanReport, PlanState, Wait
+from copyhold.manager.client.inspect.plan_waves import with_waves
+from copyhold.manager.client.inspect.planner import Planner, acting, plan_context
+from copyhold.manager.client.inspect.prediction import Prediction
+from copyhold.manager.client.inspect.target_previews import TargetPreviews
+from copyhold.manager.client.inspect.unknown_fields import unknown_fields, unknown_template_fields
+from copyhold.manager.client.inspect.waits import waiting, while_cordoned
+from copyhold.manager.client.inspect.withheld_changes import with_withheld_changes
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.reconcile.planning.plan_context import PlanContext, PlanRequest
+from copyhold.manager.reconcile.planning.planner import (
     Proposal,
     budgeted,
     check_parent,
@@ -32,19 +32,19 @@ from manager.reconcile.planning.planner import (
     propose_nothing,
     propose_outside,
 )
-from manager.reconcile.rendering.sources import Reads, Source
-from manager.reconcile.rollouts.survey import Survey
-from manager.reconcile.state import pruned_of
-from policy.apply.account_limit import limit_warnings
-from policy.kube.contents import has_data, is_binding
-from policy.plan.messages.failures import some
-from policy.plan.messages.hints import source_hints
-from policy.plan.ownership.takeovers import describe_notes
-from policy.plan.producers.departure import departures
-from policy.rollout.progress import Phase, Progress
-from policy.rollout.workloads import planned_interval_warnings
-from policy.stakater.frozen import left_by_template_operator
-from policy.stakater.v1deletion import leave
+from copyhold.manager.reconcile.rendering.sources import Reads, Source
+from copyhold.manager.reconcile.rollouts.survey import Survey
+from copyhold.manager.reconcile.state import pruned_of
+from copyhold.policy.apply.account_limit import limit_warnings
+from copyhold.policy.kube.contents import has_data, is_binding
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.plan.messages.hints import source_hints
+from copyhold.policy.plan.ownership.takeovers import describe_notes
+from copyhold.policy.plan.producers.departure import departures
+from copyhold.policy.rollout.progress import Phase, Progress
+from copyhold.policy.rollout.workloads import planned_interval_warnings
+from copyhold.policy.stakater.frozen import left_by_template_operator
+from copyhold.policy.stakater.v1deletion import leave
 
 COLLECTED = "by the garbage collector, after its owner is deleted"
 """The message for a target that the garbage collector deletes together with its parent."""

@@ -4,20 +4,20 @@ from collections.abc import Collection, Iterable, Sequence
 from contextlib import nullcontext
 from dataclasses import replace
 
-from apis.kind import Parent
-from apis.meta import Key
-from apis.problems import Invalid
-from apis.reasons import Reason
-from manager.client.inspect.aftermath import Aftermath
-from manager.client.inspect.foresight import Foresight
-from manager.client.inspect.gathering import gather
-from manager.client.inspect.parent_plan import COLLECTED, ParentPlan
-from manager.client.inspect.plan_report import PlanReport
-from manager.client.inspect.planner import Planner, acting, plan_context
-from manager.client.inspect.secrecy import authors, without_secrets
-from manager.controller.cache import Cache
-from manager.controller.inventories import Inventories
-from manager.dryrun.preview import no_preview
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.inspect.aftermath import Aftermath
+from copyhold.manager.client.inspect.foresight import Foresight
+from copyhold.manager.client.inspect.gathering import gather
+from copyhold.manager.client.inspect.parent_plan import COLLECTED, ParentPlan
+from copyhold.manager.client.inspect.plan_report import PlanReport
+from copyhold.manager.client.inspect.planner import Planner, acting, plan_context
+from copyhold.manager.client.inspect.secrecy import authors, without_secrets
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.inventories import Inventories
+from copyhold.manager.dryrun.preview import no_preview
 
 __all__ = ["COLLECTED", "Inventories", "Planner", "acting", "plan", "plan_context", "plan_parents", "select_parents"]
 

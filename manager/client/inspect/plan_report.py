@@ -11,19 +11,19 @@ from collections.abc import Iterable, Sequence
 from enum import Enum, StrEnum, auto
 from typing import NamedTuple
 
-from apis.kind import Parent
-from apis.meta import Key
-from apis.problems import Problem
-from apis.reasons import KEPT, Reason
-from apis.values import value_class
-from manager.dryrun.preview import Preview
-from manager.reconcile.planning.plan_context import UnitProblem
-from policy.apply.ordering import Order
-from policy.plan.decide import Decision, Owner, Verb
-from policy.plan.ownership.precedence import unforceable_conflicts
-from policy.plan.ownership.takeovers import takeover_note
-from policy.plan.writing.recreation import replaces_data
-from policy.removal.budget import deletes_data
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Problem
+from copyhold.apis.reasons import KEPT, Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.dryrun.preview import Preview
+from copyhold.manager.reconcile.planning.plan_context import UnitProblem
+from copyhold.policy.apply.ordering import Order
+from copyhold.policy.plan.decide import Decision, Owner, Verb
+from copyhold.policy.plan.ownership.precedence import unforceable_conflicts
+from copyhold.policy.plan.ownership.takeovers import takeover_note
+from copyhold.policy.plan.writing.recreation import replaces_data
+from copyhold.policy.removal.budget import deletes_data
 
 QUIET = (
     KEPT

@@ -3,20 +3,20 @@
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from apis.kind import Parent
-from apis.reasons import Reason
-from apis.record import SHARED
-from manager.client.inspect.plan_report import PlannedTarget, PlannedWave, PlanReport, Wait
-from manager.client.inspect.waits import waiting
-from manager.reconcile.planning.planner import Proposal
-from manager.reconcile.rollouts.survey import Survey
-from policy.plan.changes import with_record
-from policy.record_index import RecordIndex
-from policy.rollout.progress import Phase, Progress, Requests
-from policy.rollout.revision import begin
-from policy.rollout.steering import command
-from policy.rollout.targets import Slot, Waiting
-from policy.rollout.waves import Fleet
+from copyhold.apis.kind import Parent
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED
+from copyhold.manager.client.inspect.plan_report import PlannedTarget, PlannedWave, PlanReport, Wait
+from copyhold.manager.client.inspect.waits import waiting
+from copyhold.manager.reconcile.planning.planner import Proposal
+from copyhold.manager.reconcile.rollouts.survey import Survey
+from copyhold.policy.plan.changes import with_record
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.rollout.progress import Phase, Progress, Requests
+from copyhold.policy.rollout.revision import begin
+from copyhold.policy.rollout.steering import command
+from copyhold.policy.rollout.targets import Slot, Waiting
+from copyhold.policy.rollout.waves import Fleet
 
 RESUMED = Wait("when the rollout is resumed", is_rollout=True)
 PROMOTED = Wait("after a promotion", is_rollout=True)

@@ -4,29 +4,29 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from datetime import datetime
 
-from apis.intent import Family
-from apis.kind import Parent
-from apis.meta import Key
-from apis.record import Record
-from apis.values import value_class
-from manager.client.inspect.plan_report import Omission
-from manager.common.plan_memory import PlanMemory
-from manager.controller.cache import Cache
-from manager.controller.inventories import Inventories
-from manager.controller.target_limit import TargetLimit
-from manager.dryrun.listed_targets import ListedTargets
-from manager.dryrun.partial_change import GivenObjects
-from manager.dryrun.preview import DryRun, Previewer, no_preview
-from manager.kube.capabilities import CapabilityReader
-from manager.kube.interfaces import ClusterReader
-from manager.reconcile.planning.index import TargetIndex
-from manager.reconcile.planning.plan_context import InstanceSource, PlanContext
-from manager.render.coercion import Schemas
-from manager.render.helm.charts import Charts
-from manager.render.pool import Renderer
-from manager.stakater.generated.store import RenderingStore
-from policy.account import Accounts, with_recorded
-from policy.settings import ControllerSettings
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.manager.client.inspect.plan_report import Omission
+from copyhold.manager.common.plan_memory import PlanMemory
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.inventories import Inventories
+from copyhold.manager.controller.target_limit import TargetLimit
+from copyhold.manager.dryrun.listed_targets import ListedTargets
+from copyhold.manager.dryrun.partial_change import GivenObjects
+from copyhold.manager.dryrun.preview import DryRun, Previewer, no_preview
+from copyhold.manager.kube.capabilities import CapabilityReader
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.reconcile.planning.index import TargetIndex
+from copyhold.manager.reconcile.planning.plan_context import InstanceSource, PlanContext
+from copyhold.manager.render.coercion import Schemas
+from copyhold.manager.render.helm.charts import Charts
+from copyhold.manager.render.pool import Renderer
+from copyhold.manager.stakater.generated.store import RenderingStore
+from copyhold.policy.account import Accounts, with_recorded
+from copyhold.policy.settings import ControllerSettings
 
 
 @value_class
@@ -98,6 +98,6 @@ def plan_context(planner: Planner, cache: Cache, inventory: Inventories, note: C
 def _instance_source(planner: Planner, cache: Cache) -> InstanceSource | None:
     if all(parent.kind.family is Family.NATIVE for parent in cache.parents.values()):
         return None
-    from manager.stakater.rendering import TemplateSource  # it takes long to import
+    from copyhold.manager.stakater.rendering import TemplateSource  # it takes long to import
 
     return TemplateSource(cache.template, charts=planner.charts, capabilities=planner.capabilities, renderings=planner.renderings)

@@ -4,29 +4,29 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence, Set
 from dataclasses import replace
 from datetime import datetime
 
-from apis.kind import Parent
-from apis.meta import Key
-from apis.problems import Conflict
-from apis.reasons import Reason
-from apis.record import Record
-from apis.values import value_class
-from manager.client.inspect.plan_report import PlannedTarget
-from manager.client.inspect.waits import WAITS, PastWaits, waiting
-from manager.common.pacing import gathered
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.planning.planner import Proposal
-from manager.reconcile.pruning.evidence import gather, pass_gates
-from manager.reconcile.pruning.orphans import match_orphans
-from policy.kube.contents import is_binding
-from policy.plan.changes import with_pending_change
-from policy.plan.decide import PRUNES, Decision, Verb
-from policy.plan.order import Plan
-from policy.plan.producers.departure import departures
-from policy.plan.records import settle
-from policy.plan.subjects import Replacements
-from policy.record_index import RecordIndex
-from policy.removal.confirmations import confirmed_records, delays
-from policy.removal.evidence import NO_APPLIES, Applies, Evidence, InventoryView
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Conflict
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.manager.client.inspect.plan_report import PlannedTarget
+from copyhold.manager.client.inspect.waits import WAITS, PastWaits, waiting
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.planning.planner import Proposal
+from copyhold.manager.reconcile.pruning.evidence import gather, pass_gates
+from copyhold.manager.reconcile.pruning.orphans import match_orphans
+from copyhold.policy.kube.contents import is_binding
+from copyhold.policy.plan.changes import with_pending_change
+from copyhold.policy.plan.decide import PRUNES, Decision, Verb
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.plan.producers.departure import departures
+from copyhold.policy.plan.records import settle
+from copyhold.policy.plan.subjects import Replacements
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.removal.confirmations import confirmed_records, delays
+from copyhold.policy.removal.evidence import NO_APPLIES, Applies, Evidence, InventoryView
 
 Look = Callable[[Decision], Awaitable[PlannedTarget]]
 

@@ -4,29 +4,29 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field, replace
 from functools import reduce
 
-from apis.copyhold import globaltenantresource, resourcepermit, resourcepermittemplate
-from apis.intent import Family, Group, Identity, Query
-from apis.kind import EVERY, Parent, find, kinds
-from apis.meta import ACCOUNTS_NAMESPACE, Key, Manifest, Ref, text_at
-from apis.problems import Blocked, Invalid, Problem
-from apis.reasons import Reason
-from apis.record import Record
-from manager.client.inspect.gathering import gather, objects_of
-from manager.client.inspect.instance_outline import InstanceOutline, instance_kind, instance_outlines, rendered_instances
-from manager.client.inspect.plan_report import Omission
-from manager.client.inspect.planner import Planner
-from manager.controller.cache import Cache
-from manager.controller.inventories import Inventories
-from manager.dryrun.builtin_kinds import plural
-from manager.dryrun.template_outline import outlined
-from manager.dryrun.user_reads import Unreadable
-from manager.kube.interfaces import ClusterReader
-from manager.kube.resources import SERVICE_ACCOUNTS
-from policy.account import Accounts, account, account_field, exposure, named_account, resolve_account, with_recorded
-from policy.accounts_namespace import taken_refusal
-from policy.plan.bind_roles import bind_roles
-from policy.plan.messages.failures import some
-from policy.rbac.generated import (
+from copyhold.apis.copyhold import globaltenantresource, resourcepermit, resourcepermittemplate
+from copyhold.apis.intent import Family, Group, Identity, Query
+from copyhold.apis.kind import EVERY, Parent, find, kinds
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE, Key, Manifest, Ref, text_at
+from copyhold.apis.problems import Blocked, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.manager.client.inspect.gathering import gather, objects_of
+from copyhold.manager.client.inspect.instance_outline import InstanceOutline, instance_kind, instance_outlines, rendered_instances
+from copyhold.manager.client.inspect.plan_report import Omission
+from copyhold.manager.client.inspect.planner import Planner
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.inventories import Inventories
+from copyhold.manager.dryrun.builtin_kinds import plural
+from copyhold.manager.dryrun.template_outline import outlined
+from copyhold.manager.dryrun.user_reads import Unreadable
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.kube.resources import SERVICE_ACCOUNTS
+from copyhold.policy.account import Accounts, account, account_field, exposure, named_account, resolve_account, with_recorded
+from copyhold.policy.accounts_namespace import taken_refusal
+from copyhold.policy.plan.bind_roles import bind_roles
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.rbac.generated import (
     ANNOTATIONS,
     KEEP_ANNOTATIONS,
     LABELS,
@@ -36,10 +36,10 @@ from policy.rbac.generated import (
     is_generated,
     role_name,
 )
-from policy.rbac.needs import Needs, Outline, ResourceName, RoleScope, needs, read_kinds, source_kind, written_kinds
-from policy.rbac.outlines import of_parent, of_permit_template
-from policy.rbac.own_account import check_named
-from policy.rbac.permissions import (
+from copyhold.policy.rbac.needs import Needs, Outline, ResourceName, RoleScope, needs, read_kinds, source_kind, written_kinds
+from copyhold.policy.rbac.outlines import of_parent, of_permit_template
+from copyhold.policy.rbac.own_account import check_named
+from copyhold.policy.rbac.permissions import (
     BINDINGS,
     ROLES,
     GroupKind,
@@ -47,11 +47,11 @@ from policy.rbac.permissions import (
     rbac_object,
     roles_and_bindings,
 )
-from policy.rbac.placeholders import UNKNOWN, is_fixed
-from policy.rbac.prune_roles import is_prune_role, with_prune_roles
-from policy.rbac.root_binding import cluster_roles, with_root_binding
-from policy.rbac.watch_roles import POLLED_SECRETS, has_polled_secrets, kind_roles, source_roles
-from policy.tenancy import terminating
+from copyhold.policy.rbac.placeholders import UNKNOWN, is_fixed
+from copyhold.policy.rbac.prune_roles import is_prune_role, with_prune_roles
+from copyhold.policy.rbac.root_binding import cluster_roles, with_root_binding
+from copyhold.policy.rbac.watch_roles import POLLED_SECRETS, has_polled_secrets, kind_roles, source_roles
+from copyhold.policy.tenancy import terminating
 
 TENANT_CAN_USE = "a tenant can use these permissions: check that it may have them before you apply the output"
 

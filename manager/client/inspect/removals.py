@@ -3,24 +3,24 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from apis.intent import Family, Pace
-from apis.meta import Manifest
-from apis.problems import Problem
-from apis.values import value_class
-from manager.client.inspect.influence import Probe
-from manager.client.inspect.plan_report import CONFIRMATION, PlannedTarget
-from manager.client.inspect.prediction import Prediction
-from manager.client.inspect.waits import while_cordoned
-from manager.dryrun.preview import Preview
-from manager.reconcile.planning.planner import budgeted, propose_nothing
-from manager.reconcile.state import pruned_of
-from policy.kube.timestamps import format_time
-from policy.plan.decide import Decision, Verb
-from policy.plan.producers.causes import Cause, Trigger, deleting_tenant
-from policy.plan.producers.departure import departures
-from policy.removal.budget import FLOOR
-from policy.removal.containers import is_container
-from policy.stakater.v1deletion import leave
+from copyhold.apis.intent import Family, Pace
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Problem
+from copyhold.apis.values import value_class
+from copyhold.manager.client.inspect.influence import Probe
+from copyhold.manager.client.inspect.plan_report import CONFIRMATION, PlannedTarget
+from copyhold.manager.client.inspect.prediction import Prediction
+from copyhold.manager.client.inspect.waits import while_cordoned
+from copyhold.manager.dryrun.preview import Preview
+from copyhold.manager.reconcile.planning.planner import budgeted, propose_nothing
+from copyhold.manager.reconcile.state import pruned_of
+from copyhold.policy.kube.timestamps import format_time
+from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.plan.producers.causes import Cause, Trigger, deleting_tenant
+from copyhold.policy.plan.producers.departure import departures
+from copyhold.policy.removal.budget import FLOOR
+from copyhold.policy.removal.containers import is_container
+from copyhold.policy.stakater.v1deletion import leave
 
 
 @value_class

@@ -4,11 +4,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
-from apis.meta import Manifest
-from apis.problems import Problem
-from apis.values import value_class
-from manager.client.inspect.plan_report import PlanReport, PlanState
-from policy.ssa.payload import Desired
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Problem
+from copyhold.apis.values import value_class
+from copyhold.manager.client.inspect.plan_report import PlanReport, PlanState
+from copyhold.policy.ssa.payload import Desired
 
 HIDDEN = "<hidden>"
 """Replaces a value. It is not valid base64, so an API server rejects a Secret that contains it."""

@@ -3,17 +3,17 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
-from apis.meta import Manifest
-from apis.problems import Problem
-from manager.client.inspect.plan_report import PlanReport
-from manager.client.inspect.planner import Planner
-from manager.common.pacing import gathered
-from manager.reconcile.applying.restarts import WORKLOADS
-from policy.plan.messages.failures import some
-from policy.restart.forecast import Use, awaited, restart_note, rollout_warnings, unlabelled_warnings
-from policy.restart.progress import causes_restart
-from policy.restart.workloads import uses
-from policy.rollout.workloads import interval_warnings
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Problem
+from copyhold.manager.client.inspect.plan_report import PlanReport
+from copyhold.manager.client.inspect.planner import Planner
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.reconcile.applying.restarts import WORKLOADS
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.restart.forecast import Use, awaited, restart_note, rollout_warnings, unlabelled_warnings
+from copyhold.policy.restart.progress import causes_restart
+from copyhold.policy.restart.workloads import uses
+from copyhold.policy.rollout.workloads import interval_warnings
 
 
 async def with_restarts(planner: Planner, reports: Sequence[PlanReport]) -> Sequence[PlanReport]:

@@ -3,10 +3,10 @@
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from manager.client.inspect.plan_report import Hidden, PlannedTarget, PlanReport
-from policy.plan.decide import Item
-from policy.ssa.lineage import is_outdated
-from policy.withheld import templates_see_secrets
+from copyhold.manager.client.inspect.plan_report import Hidden, PlannedTarget, PlanReport
+from copyhold.policy.plan.decide import Item
+from copyhold.policy.ssa.lineage import is_outdated
+from copyhold.policy.withheld import templates_see_secrets
 
 
 def authors(reports: Sequence[PlanReport]) -> set[str]:

@@ -3,18 +3,18 @@
 import json
 from typing import Any
 
-from apis.intent import Family
-from apis.kind import find
-from apis.meta import Manifest, Ref
-from apis.values import value_class
-from manager.reconcile.rendering.desired import Rendering
-from manager.reconcile.rendering.rendered import RenderedInstance
-from manager.render.documents import Document, Origin
-from manager.render.lines import line_of
-from policy.kube.deep_json import expanded
-from policy.ssa.fields import Path, at, step, steps
-from policy.ssa.masking import is_secret
-from policy.ssa.payload import Desired
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import find
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.values import value_class
+from copyhold.manager.reconcile.rendering.desired import Rendering
+from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
+from copyhold.manager.render.documents import Document, Origin
+from copyhold.manager.render.lines import line_of
+from copyhold.policy.kube.deep_json import expanded
+from copyhold.policy.ssa.fields import Path, at, step, steps
+from copyhold.policy.ssa.masking import is_secret
+from copyhold.policy.ssa.payload import Desired
 
 
 @value_class

@@ -3,25 +3,25 @@
 import asyncio
 from dataclasses import replace
 
-from apis.intent import Creation, Deletion, Family
-from apis.meta import Key, text_at
-from apis.problems import Gone, ImpersonationDenied, Invalid, Problem, Rejected
-from apis.reasons import Reason
-from manager.client.inspect.access import with_subjects
-from manager.client.inspect.deleted_targets import deleted_target
-from manager.client.inspect.foresight import Foresight
-from manager.client.inspect.plan_report import CONFIRMATION, Omission, PlannedTarget
-from manager.client.inspect.planner import Planner
-from manager.client.inspect.prediction import Prediction
-from manager.client.inspect.waits import waiting
-from manager.dryrun.preview import APPLIES, DryRun, Preview, preview_of
-from manager.dryrun.user_reads import Unreadable
-from manager.reconcile.applying.recreation import check_contents
-from manager.reconcile.applying.ssa import actor_for, resource_for
-from manager.reconcile.planning.live import read_metadata
-from manager.reconcile.planning.planner import Proposal
-from policy.plan.decide import Decision, Item, Verb
-from policy.ssa.ownership import observe
+from copyhold.apis.intent import Creation, Deletion, Family
+from copyhold.apis.meta import Key, text_at
+from copyhold.apis.problems import Gone, ImpersonationDenied, Invalid, Problem, Rejected
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.inspect.access import with_subjects
+from copyhold.manager.client.inspect.deleted_targets import deleted_target
+from copyhold.manager.client.inspect.foresight import Foresight
+from copyhold.manager.client.inspect.plan_report import CONFIRMATION, Omission, PlannedTarget
+from copyhold.manager.client.inspect.planner import Planner
+from copyhold.manager.client.inspect.prediction import Prediction
+from copyhold.manager.client.inspect.waits import waiting
+from copyhold.manager.dryrun.preview import APPLIES, DryRun, Preview, preview_of
+from copyhold.manager.dryrun.user_reads import Unreadable
+from copyhold.manager.reconcile.applying.recreation import check_contents
+from copyhold.manager.reconcile.applying.ssa import actor_for, resource_for
+from copyhold.manager.reconcile.planning.live import read_metadata
+from copyhold.manager.reconcile.planning.planner import Proposal
+from copyhold.policy.plan.decide import Decision, Item, Verb
+from copyhold.policy.ssa.ownership import observe
 
 MAX_CONCURRENT_PREVIEWS = 16
 """The number of targets that are previewed concurrently."""

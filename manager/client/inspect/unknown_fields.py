@@ -3,13 +3,13 @@
 from collections.abc import Iterator
 from functools import cache
 
-from apis.crd import crd
-from apis.intent import Family
-from apis.kind import Kind, Parent, find
-from apis.meta import Manifest, Ref
-from manager.apimachinery.crd.structural import from_crd_version, prune
-from manager.apimachinery.meta.schema import Schema
-from manager.controller.cache import Cache
+from copyhold.apis.crd import crd
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import Kind, Parent, find
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.manager.apimachinery.crd.structural import from_crd_version, prune
+from copyhold.manager.apimachinery.meta.schema import Schema
+from copyhold.manager.controller.cache import Cache
 
 
 def unknown_fields(parent: Parent) -> Iterator[str]:

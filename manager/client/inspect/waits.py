@@ -6,19 +6,19 @@ from dataclasses import replace
 from datetime import timedelta
 from functools import partial
 
-from apis.meta import Key
-from apis.reasons import Reason
-from apis.record import Record
-from manager.client.inspect.plan_report import CONFIRMATION, PlannedTarget, Wait
-from manager.dryrun.preview import Preview
-from policy.kube.timestamps import format_time
-from policy.plan.changes import with_record
-from policy.plan.decide import Decision, Owner, Verb, decide
-from policy.removal.confirmations import confirm
-from policy.removal.evidence import Evidence
-from policy.removal.gates import GATES, Gate
-from policy.removal.handover import LONG_WAIT, SHORT_WAIT
-from policy.removal.timing import SOURCE_WAIT, source_deadline
+from copyhold.apis.meta import Key
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.manager.client.inspect.plan_report import CONFIRMATION, PlannedTarget, Wait
+from copyhold.manager.dryrun.preview import Preview
+from copyhold.policy.kube.timestamps import format_time
+from copyhold.policy.plan.changes import with_record
+from copyhold.policy.plan.decide import Decision, Owner, Verb, decide
+from copyhold.policy.removal.confirmations import confirm
+from copyhold.policy.removal.evidence import Evidence
+from copyhold.policy.removal.gates import GATES, Gate
+from copyhold.policy.removal.handover import LONG_WAIT, SHORT_WAIT
+from copyhold.policy.removal.timing import SOURCE_WAIT, source_deadline
 
 WAITS = {
     Reason.CORDONED: Wait("when the parent is uncordoned"),

@@ -3,14 +3,14 @@
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
 
-from apis.reasons import Reason
-from manager.client.inspect.plan_report import PlannedTarget
-from manager.client.inspect.prediction import Look
-from manager.client.inspect.waits import WAITS, waiting
-from manager.common.pacing import gathered
-from manager.dryrun.preview import changes
-from manager.reconcile.planning.planner import Proposal
-from policy.plan.decide import Decision, Owner, Verb, decide
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.inspect.plan_report import PlannedTarget
+from copyhold.manager.client.inspect.prediction import Look
+from copyhold.manager.client.inspect.waits import WAITS, waiting
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.dryrun.preview import changes
+from copyhold.manager.reconcile.planning.planner import Proposal
+from copyhold.policy.plan.decide import Decision, Owner, Verb, decide
 
 
 async def with_withheld_changes(

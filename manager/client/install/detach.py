@@ -6,13 +6,13 @@ restores the policies and the parents' finalizers. A permit that was not ended k
 
 from datetime import UTC, datetime
 
-from apis.kind import Parent
-from apis.meta import FINALIZER, Ref
-from apis.problems import Problem
-from manager.admission.sync import remove as remove_policies
-from manager.client.install.permits import grants
-from manager.client.install.release import Administrator
-from manager.client.install.uninstall import (
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import FINALIZER, Ref
+from copyhold.apis.problems import Problem
+from copyhold.manager.admission.sync import remove as remove_policies
+from copyhold.manager.client.install.permits import grants
+from copyhold.manager.client.install.release import Administrator
+from copyhold.manager.client.install.uninstall import (
     Tell,
     UninstallFailure,
     every,
@@ -22,9 +22,9 @@ from manager.client.install.uninstall import (
     targets_of,
     unfinalize,
 )
-from manager.kube.client import ApiCluster
-from manager.reconcile.storage.inventory import API_VERSION, KIND, RECORD_OF
-from manager.stakater.cleanup import unhold
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.reconcile.storage.inventory import API_VERSION, KIND, RECORD_OF
+from copyhold.manager.stakater.cleanup import unhold
 
 
 async def detach(cluster: ApiCluster, administrator: Administrator, tell: Tell) -> list[UninstallFailure]:

@@ -2,12 +2,12 @@
 
 from collections.abc import Callable
 
-from apis.meta import Manifest
-from apis.problems import Blocked
-from apis.reasons import Reason
-from manager.kube.interfaces import Cluster
-from manager.kube.resources import JOBS
-from policy.kube.argocd import application_of, keeps_resources
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.kube.resources import JOBS
+from copyhold.policy.kube.argocd import application_of, keeps_resources
 
 
 async def stays_installed(cluster: Cluster, namespace: str, job_name: str, warn: Callable[[str], None]) -> bool:

@@ -3,13 +3,13 @@
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 
-from apis.meta import Manifest
-from apis.problems import Blocked, Problem, Stale
-from apis.reasons import Reason
-from manager.admission.lifetime import ROLE
-from manager.kube.client import ApiCluster
-from manager.kube.resources import JOBS, RBAC_RESOURCES
-from policy.kube.hook_job import is_hook_binding, is_left_over
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Problem, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.manager.admission.lifetime import ROLE
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.resources import JOBS, RBAC_RESOURCES
+from copyhold.policy.kube.hook_job import is_hook_binding, is_left_over
 
 ROLES = RBAC_RESOURCES["ClusterRole"]
 BINDINGS = RBAC_RESOURCES["ClusterRoleBinding"]

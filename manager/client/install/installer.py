@@ -7,22 +7,22 @@ from time import monotonic
 
 import orjson
 
-from apis.crd import crd
-from apis.intent import Family
-from apis.kind import NATIVE, Kind, kinds
-from apis.meta import ACCOUNTS_NAMESPACE, GROUP, PROTECTED, TARGET_PREFIX, TENANT_LABEL, Manifest
-from apis.problems import AlreadyExists, Blocked, Forbidden, Gone, Problem, Stale, Unavailable
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.admission.lifetime import find_owners
-from manager.admission.policies import API_VERSION, POLICY, SELECTOR
-from manager.admission.sync import keep
-from manager.admission.sync import remove as remove_policies
-from manager.kube.client import ApiCluster
-from manager.kube.dynamic import DynamicClient
-from manager.kube.resources import CRDS, NAMESPACES
-from manager.kube.version import check_version
-from policy.accounts_namespace import namespace_manifest
+from copyhold.apis.crd import crd
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import NATIVE, Kind, kinds
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE, GROUP, PROTECTED, TARGET_PREFIX, TENANT_LABEL, Manifest
+from copyhold.apis.problems import AlreadyExists, Blocked, Forbidden, Gone, Problem, Stale, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.admission.lifetime import find_owners
+from copyhold.manager.admission.policies import API_VERSION, POLICY, SELECTOR
+from copyhold.manager.admission.sync import keep
+from copyhold.manager.admission.sync import remove as remove_policies
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.dynamic import DynamicClient
+from copyhold.manager.kube.resources import CRDS, NAMESPACES
+from copyhold.manager.kube.version import check_version
+from copyhold.policy.accounts_namespace import namespace_manifest
 
 MANAGER = f"{GROUP}/install"
 """The field manager of Copyhold's CRDs."""

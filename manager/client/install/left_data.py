@@ -4,15 +4,15 @@ from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import field, replace
 
-from apis.kind import Parent
-from apis.meta import LEFT_BEHIND, Key, Ref
-from apis.problems import Gone, Problem
-from apis.values import value_class
-from manager.client.install.search import Search, search_readable
-from manager.kube.client import ApiCluster
-from manager.reconcile.pruning.contents import live_contents
-from policy.removal.containers import is_container
-from policy.removal.left_data import LeftObject, deletion_order, kept_containers, left_object
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import LEFT_BEHIND, Key, Ref
+from copyhold.apis.problems import Gone, Problem
+from copyhold.apis.values import value_class
+from copyhold.manager.client.install.search import Search, search_readable
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.reconcile.pruning.contents import live_contents
+from copyhold.policy.removal.containers import is_container
+from copyhold.policy.removal.left_data import LeftObject, deletion_order, kept_containers, left_object
 
 
 @value_class

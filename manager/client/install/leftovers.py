@@ -4,17 +4,17 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 from heapq import nlargest
 
-from apis.kind import Parent
-from apis.meta import LEFT_BEHIND, MANAGED, PARENT_PREFIX, PROTECTED, Key, Manifest, Ref
-from apis.problems import Forbidden
-from apis.values import value_class
-from manager.client.install.left_data import LeftData, left_data_in
-from manager.client.install.release import existing_parents, is_administrator
-from manager.client.install.search import Search, search_readable
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Resource
-from manager.kube.permissions import impersonating, is_allowed
-from policy.removal.abandoned import AbandonedObject, locking_parents, tenant_account
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import LEFT_BEHIND, MANAGED, PARENT_PREFIX, PROTECTED, Key, Manifest, Ref
+from copyhold.apis.problems import Forbidden
+from copyhold.apis.values import value_class
+from copyhold.manager.client.install.left_data import LeftData, left_data_in
+from copyhold.manager.client.install.release import existing_parents, is_administrator
+from copyhold.manager.client.install.search import Search, search_readable
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.kube.permissions import impersonating, is_allowed
+from copyhold.policy.removal.abandoned import AbandonedObject, locking_parents, tenant_account
 
 _EXCLUDED = 100
 """How many parents a selector excludes, so that the URL stays below the 8 KiB that proxies accept."""

@@ -3,18 +3,18 @@
 from collections.abc import Collection, Sequence
 from datetime import datetime
 
-from apis import capsule
-from apis.kind import Parent
-from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Unavailable
-from apis.reasons import Reason
-from apis.record import Record
-from manager.client.install.uninstall import UninstallFailure, managers, targets_of
-from manager.kube.client import ApiCluster
-from manager.kube.published_settings import read_settings
-from manager.kube.resources import NAMESPACES
-from policy.plan.messages.failures import some
-from policy.published_settings import PublishedSettings
-from policy.tenancy import TenantSource, terminating
+from copyhold.apis import capsule
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.manager.client.install.uninstall import UninstallFailure, managers, targets_of
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.published_settings import read_settings
+from copyhold.manager.kube.resources import NAMESPACES
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.published_settings import PublishedSettings
+from copyhold.policy.tenancy import TenantSource, terminating
 
 
 async def obstacles(cluster: ApiCluster, namespace: str, parents: Sequence[Parent], now: datetime) -> list[UninstallFailure]:

@@ -11,35 +11,35 @@ from datetime import UTC, datetime
 from functools import partial
 from time import monotonic
 
-from apis.copyhold.permitstatus import Phase
-from apis.kind import Parent
-from apis.meta import Manifest, Ref
-from apis.problems import Blocked, Gone, Problem, Stale, Unavailable
-from apis.reasons import Reason
-from apis.record import Record
-from manager.client.install.release import MAX_ATTEMPTS, living
-from manager.client.install.search import search
-from manager.client.install.uninstall import POLL_INTERVAL, Tell, UninstallFailure, every, served_resource, targets_of
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Resource
-from manager.kube.retries import retry_on
-from manager.permits.controller.binding_timers import delete_timers
-from manager.permits.controller.revoke import empty
-from manager.permits.signing.keys import Keyring
-from manager.reconcile.actions.outcome import ExecuteOptions
-from manager.reconcile.applying.executor import execute_one
-from manager.reconcile.storage.inventory import Inventory, without_inventory
-from policy.permits import reasons
-from policy.permits.approval.actors import actor_of
-from policy.permits.audit.trail import append
-from policy.permits.phases import manager_steps
-from policy.permits.phases.schedule import holds
-from policy.permits.revocation.leftovers import decide_leftover
-from policy.plan.decide import Decision, Item, Owner, Verb, decide
-from policy.plan.ownership.peers import Peer
-from policy.removal.cleanup import release_command
-from policy.ssa.ownership import observe
-from policy.ssa.permit_marks import PermitMarks, permit_marks
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.problems import Blocked, Gone, Problem, Stale, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.manager.client.install.release import MAX_ATTEMPTS, living
+from copyhold.manager.client.install.search import search
+from copyhold.manager.client.install.uninstall import POLL_INTERVAL, Tell, UninstallFailure, every, served_resource, targets_of
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.kube.retries import retry_on
+from copyhold.manager.permits.controller.binding_timers import delete_timers
+from copyhold.manager.permits.controller.revoke import empty
+from copyhold.manager.permits.signing.keys import Keyring
+from copyhold.manager.reconcile.actions.outcome import ExecuteOptions
+from copyhold.manager.reconcile.applying.executor import execute_one
+from copyhold.manager.reconcile.storage.inventory import Inventory, without_inventory
+from copyhold.policy.permits import reasons
+from copyhold.policy.permits.approval.actors import actor_of
+from copyhold.policy.permits.audit.trail import append
+from copyhold.policy.permits.phases import manager_steps
+from copyhold.policy.permits.phases.schedule import holds
+from copyhold.policy.permits.revocation.leftovers import decide_leftover
+from copyhold.policy.plan.decide import Decision, Item, Owner, Verb, decide
+from copyhold.policy.plan.ownership.peers import Peer
+from copyhold.policy.removal.cleanup import release_command
+from copyhold.policy.ssa.ownership import observe
+from copyhold.policy.ssa.permit_marks import PermitMarks, permit_marks
 
 MESSAGE = "Copyhold was uninstalled"
 NOT_SEARCHED = "a deleted permit may have targets of this kind: fix the cause, or add --keep-permits if no permit has applied it"

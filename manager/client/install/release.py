@@ -10,8 +10,8 @@ from collections.abc import Callable, Collection, Mapping
 from dataclasses import replace
 from urllib.parse import quote, urlencode
 
-from apis.kind import EVERY, Kind, Parent, parents
-from apis.meta import (
+from copyhold.apis.kind import EVERY, Kind, Parent, parents
+from copyhold.apis.meta import (
     ACCOUNT_PREFIX,
     ACTIVE_UNTIL_PREFIX,
     GROUP,
@@ -23,20 +23,20 @@ from apis.meta import (
     Manifest,
     Ref,
 )
-from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Stale
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.kube.addressing import request_info
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Resource
-from manager.kube.permissions import is_allowed
-from manager.kube.resources import CRDS, NAMESPACES
-from policy.kube.deep_json import encode_json
-from policy.removal.abandoned import locking_parents, tenant_account
-from policy.removal.containers import NAMESPACE, containers_of, creators, is_searched
-from policy.ssa.entries import PATCHER
-from policy.ssa.orphaning import disowning, orphan_patch
-from policy.ssa.ownership import applied_by, is_library, library_prefix, library_title, observe, pointer
+from copyhold.apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.addressing import request_info
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.kube.permissions import is_allowed
+from copyhold.manager.kube.resources import CRDS, NAMESPACES
+from copyhold.policy.kube.deep_json import encode_json
+from copyhold.policy.removal.abandoned import locking_parents, tenant_account
+from copyhold.policy.removal.containers import NAMESPACE, containers_of, creators, is_searched
+from copyhold.policy.ssa.entries import PATCHER
+from copyhold.policy.ssa.orphaning import disowning, orphan_patch
+from copyhold.policy.ssa.ownership import applied_by, is_library, library_prefix, library_title, observe, pointer
 
 REVIEW = Resource("authentication.k8s.io", "v1", "SelfSubjectReview", "selfsubjectreviews", False)
 

@@ -3,10 +3,10 @@
 import asyncio
 from collections.abc import Mapping, Sequence
 
-from apis.meta import Key, Manifest, Ref
-from apis.problems import Gone, Problem
-from apis.values import value_class
-from manager.client.install.release import (
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.problems import Gone, Problem
+from copyhold.apis.values import value_class
+from copyhold.manager.client.install.release import (
     Administrator,
     OwnedObject,
     check_parents,
@@ -16,15 +16,15 @@ from manager.client.install.release import (
     living,
     whoami,
 )
-from manager.client.install.search import Search
-from manager.client.install.uninstall import MAX_CONCURRENT_RELEASES
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Resource
-from manager.reconcile.pruning.contents import live_contents
-from policy.plan.messages.failures import some
-from policy.removal.cleanup import Cleanup, cleanup_of, delete_command
-from policy.removal.containers import containers_of, is_container
-from policy.ssa.ownership import applied_by, is_library
+from copyhold.manager.client.install.search import Search
+from copyhold.manager.client.install.uninstall import MAX_CONCURRENT_RELEASES
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.reconcile.pruning.contents import live_contents
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.removal.cleanup import Cleanup, cleanup_of, delete_command
+from copyhold.policy.removal.containers import containers_of, is_container
+from copyhold.policy.ssa.ownership import applied_by, is_library
 
 
 @value_class

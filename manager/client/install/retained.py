@@ -5,14 +5,14 @@ from collections.abc import Iterable, Iterator, Sequence
 from datetime import datetime
 from pathlib import Path
 
-from apis.meta import Manifest
-from apis.problems import Blocked
-from apis.reasons import Reason
-from manager.kube.client import ApiCluster
-from manager.kube.resources import CONFIG_MAPS
-from manager.permits.export import bundle
-from manager.permits.signing.keys import NAME as KEYS
-from policy.kube.deep_json import encode_json
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.resources import CONFIG_MAPS
+from copyhold.manager.permits.export import bundle
+from copyhold.manager.permits.signing.keys import NAME as KEYS
+from copyhold.policy.kube.deep_json import encode_json
 
 SELECTOR = "app.kubernetes.io/component=permit-export"
 

@@ -4,12 +4,12 @@ import asyncio
 from collections.abc import Callable
 from dataclasses import field
 
-from apis.meta import MANAGED, Manifest, Ref
-from apis.problems import Expired, Forbidden, Gone, Problem
-from apis.values import value_class
-from manager.kube.client import RESTARTS, ApiCluster
-from manager.kube.interfaces import Resource
-from manager.kube.retries import retry_on
+from copyhold.apis.meta import MANAGED, Manifest, Ref
+from copyhold.apis.problems import Expired, Forbidden, Gone, Problem
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.client import RESTARTS, ApiCluster
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.kube.retries import retry_on
 
 Filter = Callable[[Manifest], bool]
 

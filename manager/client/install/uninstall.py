@@ -17,34 +17,34 @@ from dataclasses import replace
 from datetime import UTC, datetime
 from time import monotonic
 
-from apis.intent import Family
-from apis.kind import EVERY, NATIVE, Kind, Parent, kinds, parents
-from apis.meta import Key, Manifest, Ref
-from apis.problems import Blocked, Gone, Problem, Stale, Unavailable
-from apis.reasons import Reason
-from apis.record import Record
-from apis.values import value_class
-from manager.admission.sync import remove as remove_policies
-from manager.client.install.left_data import left_data_in
-from manager.client.install.release import MAX_ATTEMPTS, Administrator, free, living, parents_of
-from manager.client.install.search import search
-from manager.election.group import served_by
-from manager.election.liveness import alive as alive
-from manager.kube.client import ApiCluster
-from manager.kube.finalizers import set_finalizers
-from manager.kube.interfaces import Resource
-from manager.kube.resources import DEPLOYMENTS, LEASES, RBAC_RESOURCES
-from manager.reconcile.planning.live import resource_of
-from manager.reconcile.storage.inventory import API_VERSION, KIND, RECORD_OF, Inventory, drop_shard
-from manager.reconcile.storage.leftovers import is_of_library
-from manager.reconcile.storage.recover import recover
-from manager.stakater.cleanup import unhold
-from manager.stakater.handover import hand_over
-from policy.permits.phases.manager_steps import kept_after_deletion
-from policy.permits.phases.schedule import is_finished
-from policy.plan.deletion import ORPHANING
-from policy.rbac import generated
-from policy.ssa.ownership import is_library
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import EVERY, NATIVE, Kind, Parent, kinds, parents
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.problems import Blocked, Gone, Problem, Stale, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.manager.admission.sync import remove as remove_policies
+from copyhold.manager.client.install.left_data import left_data_in
+from copyhold.manager.client.install.release import MAX_ATTEMPTS, Administrator, free, living, parents_of
+from copyhold.manager.client.install.search import search
+from copyhold.manager.election.group import served_by
+from copyhold.manager.election.liveness import alive as alive
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.finalizers import set_finalizers
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.kube.resources import DEPLOYMENTS, LEASES, RBAC_RESOURCES
+from copyhold.manager.reconcile.planning.live import resource_of
+from copyhold.manager.reconcile.storage.inventory import API_VERSION, KIND, RECORD_OF, Inventory, drop_shard
+from copyhold.manager.reconcile.storage.leftovers import is_of_library
+from copyhold.manager.reconcile.storage.recover import recover
+from copyhold.manager.stakater.cleanup import unhold
+from copyhold.manager.stakater.handover import hand_over
+from copyhold.policy.permits.phases.manager_steps import kept_after_deletion
+from copyhold.policy.permits.phases.schedule import is_finished
+from copyhold.policy.plan.deletion import ORPHANING
+from copyhold.policy.rbac import generated
+from copyhold.policy.ssa.ownership import is_library
 
 POLL_INTERVAL = 1.0
 """Seconds between two checks while waiting."""

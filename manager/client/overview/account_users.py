@@ -2,15 +2,15 @@
 
 from collections.abc import Sequence
 
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.problems import Forbidden
-from manager.common.pacing import gathered
-from manager.kube.interfaces import ClusterReader
-from manager.kube.published_settings import installed_namespace
-from manager.kube.resources import RBAC_RESOURCES
-from policy.account import Accounts, named_account
-from policy.findings.accounts import RoleBindings, doubtful_namespaces, is_only_for
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Forbidden
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.kube.published_settings import installed_namespace
+from copyhold.manager.kube.resources import RBAC_RESOURCES
+from copyhold.policy.account import Accounts, named_account
+from copyhold.policy.findings.accounts import RoleBindings, doubtful_namespaces, is_only_for
 
 
 async def read_role_bindings(reader: ClusterReader, subjects: Sequence[Parent], only: str) -> RoleBindings:

@@ -2,10 +2,10 @@
 
 from collections.abc import Mapping
 
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.problems import Gone, Rejected, Stale
-from manager.kube.client import ApiCluster
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Gone, Rejected, Stale
+from copyhold.manager.kube.client import ApiCluster
 
 
 async def annotate(

@@ -1,14 +1,14 @@
 """Reads the removals that wait for a confirmation, and confirms exactly those."""
 
-from apis.kind import Parent
-from apis.meta import CONFIRM_PRUNE
-from apis.problems import Blocked, Forbidden, Gone
-from apis.reasons import Reason
-from manager.client.overview.annotating import annotate
-from manager.kube.client import ApiCluster
-from manager.reconcile.storage.inventory import Inventory
-from policy.overview.confirming import Confirmation, open_confirmations
-from policy.record_index import indexed
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import CONFIRM_PRUNE
+from copyhold.apis.problems import Blocked, Forbidden, Gone
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.overview.annotating import annotate
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.policy.overview.confirming import Confirmation, open_confirmations
+from copyhold.policy.record_index import indexed
 
 
 async def read_confirmations(cluster: ApiCluster, parent: Parent) -> list[Confirmation]:

@@ -4,19 +4,25 @@ from dataclasses import replace
 from datetime import UTC, datetime
 from enum import StrEnum
 
-from apis.meta import Manifest
-from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.election.group import ElectionGroup
-from manager.election.liveness import alive
-from manager.kube.interfaces import ClusterReader, Resource
-from manager.kube.published_settings import ALL_KINDS, controller_namespace, installed_namespace, read_binding, read_entries
-from manager.kube.resources import DEPLOYMENTS, LEASES
-from policy.election.leases import SHARD_LEASES, SHARD_PREFIX
-from policy.findings.startup import Obstacle, obstacle_of
-from policy.plan.messages.failures import counted
-from policy.tenancy import labels_of
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Forbidden, Gone, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.election.group import ElectionGroup
+from copyhold.manager.election.liveness import alive
+from copyhold.manager.kube.interfaces import ClusterReader, Resource
+from copyhold.manager.kube.published_settings import (
+    ALL_KINDS,
+    controller_namespace,
+    installed_namespace,
+    read_binding,
+    read_entries,
+)
+from copyhold.manager.kube.resources import DEPLOYMENTS, LEASES
+from copyhold.policy.election.leases import SHARD_LEASES, SHARD_PREFIX
+from copyhold.policy.findings.startup import Obstacle, obstacle_of
+from copyhold.policy.plan.messages.failures import counted
+from copyhold.policy.tenancy import labels_of
 
 _PODS = Resource("", "v1", "Pod", "pods", namespaced=True)
 _LABELS = "app.kubernetes.io/name=copyhold,app.kubernetes.io/component=manager"

@@ -3,21 +3,21 @@
 from collections.abc import Awaitable, Callable, Collection, Iterable, Sequence
 from dataclasses import replace
 
-from apis.copyhold.tenant import KIND as TENANT
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.problems import Blocked, Forbidden, Gone, Problem
-from apis.record import Record
-from apis.values import value_class
-from manager.kube.interfaces import Cluster, ClusterReader
-from manager.kube.published_settings import known_settings
-from manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
-from manager.reconcile.storage.inventory import Inventory
-from policy.findings.coverage import Coverage, coverage, coverages, in_order
-from policy.findings.places import namespaces_of
-from policy.platforms import NO_PRESET, Preset
-from policy.tenancy import Tenancy, TenantSource, reserved_namespaces
-from policy.tenancy_index import TenancyIndex, tenant_selector
+from copyhold.apis.copyhold.tenant import KIND as TENANT
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Forbidden, Gone, Problem
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.interfaces import Cluster, ClusterReader
+from copyhold.manager.kube.published_settings import known_settings
+from copyhold.manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
+from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.policy.findings.coverage import Coverage, coverage, coverages, in_order
+from copyhold.policy.findings.places import namespaces_of
+from copyhold.policy.platforms import NO_PRESET, Preset
+from copyhold.policy.tenancy import Tenancy, TenantSource, reserved_namespaces
+from copyhold.policy.tenancy_index import TenancyIndex, tenant_selector
 
 RecordsOf = Callable[[Parent], Awaitable[Collection[Record]]]
 

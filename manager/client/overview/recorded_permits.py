@@ -2,11 +2,11 @@
 
 from collections.abc import Sequence
 
-from apis.copyhold import permitrecord, resourcepermit
-from apis.kind import Parent
-from apis.problems import Forbidden, Gone
-from manager.kube.interfaces import ClusterReader
-from manager.kube.resources import PERMIT_RECORDS
+from copyhold.apis.copyhold import permitrecord, resourcepermit
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Forbidden, Gone
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.kube.resources import PERMIT_RECORDS
 
 
 async def read_recorded_permits(reader: ClusterReader, subjects: Sequence[Parent]) -> list[Parent] | None:

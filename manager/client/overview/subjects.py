@@ -4,13 +4,13 @@ import asyncio
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
-from apis.kind import Kind, Parent
-from apis.meta import Manifest
-from apis.problems import Forbidden, Gone, Problem
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Event, Listing, Resource
-from manager.kube.watch import WatchState, follow
-from manager.kube.watch_view import Replace
+from copyhold.apis.kind import Kind, Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Forbidden, Gone, Problem
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Event, Listing, Resource
+from copyhold.manager.kube.watch import WatchState, follow
+from copyhold.manager.kube.watch_view import Replace
 
 
 @dataclass(slots=True)

@@ -4,27 +4,27 @@ from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
 
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.problems import Blocked, Forbidden, Gone, Invalid
-from apis.values import value_class
-from manager.client.overview.namespace_view import read_tenancy
-from manager.client.overview.subjects import Source
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Resource
-from manager.kube.platform import with_platform
-from manager.kube.published_settings import controller_namespace, read_binding, read_settings
-from manager.kube.resources import NAMESPACES, RBAC_RESOURCES
-from manager.reconcile.storage.inventory import Inventory
-from policy.apply.field_managers import ARGO_CD, deploying_tool
-from policy.findings.before_upgrade import Installation
-from policy.findings.lost_templates import Loss, losses, offers_among
-from policy.permits.permissions.roles import BINDINGS, ROLES
-from policy.platforms import NO_PRESET, UNSET
-from policy.published_settings import combine
-from policy.settings import assumed_settings
-from policy.upgrade.roles import EARLIER_OUTPUT
-from policy.upgrade.settings import confirms_data, needs_upgrade
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Forbidden, Gone, Invalid
+from copyhold.apis.values import value_class
+from copyhold.manager.client.overview.namespace_view import read_tenancy
+from copyhold.manager.client.overview.subjects import Source
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.kube.platform import with_platform
+from copyhold.manager.kube.published_settings import controller_namespace, read_binding, read_settings
+from copyhold.manager.kube.resources import NAMESPACES, RBAC_RESOURCES
+from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.policy.apply.field_managers import ARGO_CD, deploying_tool
+from copyhold.policy.findings.before_upgrade import Installation
+from copyhold.policy.findings.lost_templates import Loss, losses, offers_among
+from copyhold.policy.permits.permissions.roles import BINDINGS, ROLES
+from copyhold.policy.platforms import NO_PRESET, UNSET
+from copyhold.policy.published_settings import combine
+from copyhold.policy.settings import assumed_settings
+from copyhold.policy.upgrade.roles import EARLIER_OUTPUT
+from copyhold.policy.upgrade.settings import confirms_data, needs_upgrade
 
 
 @value_class

@@ -11,14 +11,14 @@ from datetime import datetime
 
 import orjson
 
-from apis.meta import Manifest
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.permits.status import place_of, status_of
-from policy.kube.timestamps import LATEST
-from policy.permits.audit.activity import Granted, belongs_to_another, direct_link, flags_of, granted_by
-from policy.permits.audit.audit_event import AuditEvent, User
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.permits.status import place_of, status_of
+from copyhold.policy.kube.timestamps import LATEST
+from copyhold.policy.permits.audit.activity import Granted, belongs_to_another, direct_link, flags_of, granted_by
+from copyhold.policy.permits.audit.audit_event import AuditEvent, User
 
 # A client can choose the audit ID, so the ID alone does not identify a request.
 _TABLES = """

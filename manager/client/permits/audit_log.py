@@ -5,13 +5,13 @@ import zlib
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
-from apis.problems import Gone, Invalid
-from apis.reasons import Reason
-from manager.client.permits.log_entries import entries_in
-from manager.client.permits.log_files import files_in, text_of
-from manager.dryrun.files import name_of
-from policy.permits.audit.audit_event import AuditEvent
-from policy.permits.audit.audit_exports import Limit, events_in
+from copyhold.apis.problems import Gone, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.permits.log_entries import entries_in
+from copyhold.manager.client.permits.log_files import files_in, text_of
+from copyhold.manager.dryrun.files import name_of
+from copyhold.policy.permits.audit.audit_event import AuditEvent
+from copyhold.policy.permits.audit.audit_exports import Limit, events_in
 
 
 @dataclass(slots=True)

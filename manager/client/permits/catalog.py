@@ -6,12 +6,12 @@ response to the dry run of a create (`LIST_TEMPLATES`).
 
 from collections.abc import Callable
 
-from apis.copyhold.resourcepermit import LIST_TEMPLATES, TemplateKind
-from apis.meta import Manifest
-from apis.problems import Blocked, Forbidden
-from apis.reasons import Reason
-from manager.client.permits import client
-from manager.client.permits.session import Session
+from copyhold.apis.copyhold.resourcepermit import LIST_TEMPLATES, TemplateKind
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Forbidden
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.permits import client
+from copyhold.manager.client.permits.session import Session
 
 
 class NotListed(Blocked):
@@ -44,7 +44,7 @@ async def available(connection: Session, note: Callable[[str], None]) -> list[Ma
 
 async def _list_readable(connection: Session, note: Callable[[str], None]) -> list[Manifest]:
     """The templates that the user may list, in the format of `offered`. Raises Forbidden if neither kind may be listed."""
-    from manager.permits.validation.offers import offers  # it loads the schema validator, which `request` does not need
+    from copyhold.manager.permits.validation.offers import offers  # it loads the schema validator, which `request` does not need
 
     found: list[Manifest] = []
     refusals = []

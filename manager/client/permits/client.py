@@ -6,19 +6,19 @@ from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any
 
-from apis.copyhold import globalresourcepermittemplate, resourcepermit, resourcepermittemplate
-from apis.copyhold.permitstatus import Phase
-from apis.kind import Kind
-from apis.meta import Manifest
-from apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.client.permits.session import Session
-from manager.common.frontends import MANAGER
-from manager.kube.interfaces import Resource
-from manager.kube.permissions import is_allowed, names_allowed
-from manager.kube.resources import NAMESPACES
-from manager.permits.status import awaits_review, digest_of, phase_of, place_of, status_of
+from copyhold.apis.copyhold import globalresourcepermittemplate, resourcepermit, resourcepermittemplate
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.kind import Kind
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.client.permits.session import Session
+from copyhold.manager.common.frontends import MANAGER
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.kube.permissions import is_allowed, names_allowed
+from copyhold.manager.kube.resources import NAMESPACES
+from copyhold.manager.permits.status import awaits_review, digest_of, phase_of, place_of, status_of
 
 PERMIT = resourcepermit.KIND
 TEMPLATES: Mapping[bool, Kind] = {False: resourcepermittemplate.KIND, True: globalresourcepermittemplate.KIND}

@@ -13,17 +13,17 @@ from typing import Any
 
 import orjson
 
-from apis.copyhold.resourcepermit import KIND
-from apis.meta import Manifest
-from apis.problems import Gone, Invalid
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.client.permits.records import unwrapped
-from manager.dryrun.files import name_of, parse, read_lines
-from manager.kube.interfaces import ClusterReader
-from manager.kube.resources import CONFIG_MAPS
-from manager.permits.signing.keys import NAME, public_keys
-from manager.permits.status import place_of, status_of
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Gone, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.client.permits.records import unwrapped
+from copyhold.manager.dryrun.files import name_of, parse, read_lines
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.kube.resources import CONFIG_MAPS
+from copyhold.manager.permits.signing.keys import NAME, public_keys
+from copyhold.manager.permits.status import place_of, status_of
 
 LARGEST = 16_000_000
 """The maximum length of a YAML file."""

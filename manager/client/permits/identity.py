@@ -2,13 +2,13 @@
 
 from collections.abc import Iterable
 
-from apis.meta import Manifest
-from apis.problems import Forbidden, Gone, Invalid
-from manager.kube.interfaces import ClusterReader
-from manager.kube.published_settings import controller_namespace, read_binding, read_settings
-from policy.permits.approval.iam import is_session, with_shared_uid
-from policy.platforms import NO_PRESET, Preset
-from policy.published_settings import combine
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Forbidden, Gone, Invalid
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.kube.published_settings import controller_namespace, read_binding, read_settings
+from copyhold.policy.permits.approval.iam import is_session, with_shared_uid
+from copyhold.policy.platforms import NO_PRESET, Preset
+from copyhold.policy.published_settings import combine
 
 
 async def preset_for(reader: ClusterReader, actors: Iterable[Manifest]) -> Preset:

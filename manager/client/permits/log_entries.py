@@ -6,9 +6,9 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from apis.problems import Invalid
-from manager.dryrun.files import parse
-from policy.permits.audit.audit_exports import BATCHES, MESSAGES
+from copyhold.apis.problems import Invalid
+from copyhold.manager.dryrun.files import parse
+from copyhold.policy.permits.audit.audit_exports import BATCHES, MESSAGES
 
 LONGEST_ENTRY = 16 * 1024 * 1024
 """In characters. A longer entry counts as unreadable."""

@@ -9,8 +9,8 @@ from io import BufferedReader, IncrementalNewlineDecoder, RawIOBase
 from pathlib import Path
 from typing import cast
 
-from manager.client.permits.export import STANDARD_INPUT
-from manager.dryrun.files import encoding_of
+from copyhold.manager.client.permits.export import STANDARD_INPUT
+from copyhold.manager.dryrun.files import encoding_of
 
 CHUNK = 64 * 1024
 

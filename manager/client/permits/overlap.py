@@ -2,15 +2,15 @@
 
 import asyncio
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from apis.problems import Problem
-from manager.client.permits import client
-from manager.client.permits.session import Session
-from manager.client.permits.watch import watch_until
-from manager.permits.status import obstacle, phase_of
-from policy.permits.permissions.overlap import overlap_warnings
-from policy.permits.phases.schedule import GIVING
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Problem
+from copyhold.manager.client.permits import client
+from copyhold.manager.client.permits.session import Session
+from copyhold.manager.client.permits.watch import watch_until
+from copyhold.manager.permits.status import obstacle, phase_of
+from copyhold.policy.permits.permissions.overlap import overlap_warnings
+from copyhold.policy.permits.phases.schedule import GIVING
 
 RENDER_SECONDS = 3.0
 """How long a request waits for the grants of the new permit, which are needed to compare it with other templates."""

@@ -4,9 +4,9 @@ import re
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from apis.values import value_class
-from manager.common.frontends import plain
-from manager.render.text import Unreadable, document, whole
+from copyhold.apis.values import value_class
+from copyhold.manager.common.frontends import plain
+from copyhold.manager.render.text import Unreadable, document, whole
 
 LARGEST = 1_000_000
 """The maximum length of a value. An object has at most 1.5 MB."""

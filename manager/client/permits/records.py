@@ -2,13 +2,13 @@
 
 from collections.abc import Iterable, Sequence
 
-from apis.copyhold.permitrecord import KIND, NAMESPACE_LABEL
-from apis.meta import Manifest
-from apis.problems import Blocked, Forbidden, Gone
-from apis.reasons import Reason
-from manager.client.permits import client
-from manager.client.permits.session import Session
-from manager.permits.status import place_of
+from copyhold.apis.copyhold.permitrecord import KIND, NAMESPACE_LABEL
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Forbidden, Gone
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.permits import client
+from copyhold.manager.client.permits.session import Session
+from copyhold.manager.permits.status import place_of
 
 FORBIDDEN = (
     "The permits of deleted namespaces are missing, because you may not list PermitRecords. "

@@ -3,14 +3,14 @@
 from collections.abc import Iterable, Iterator
 from enum import StrEnum
 
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.client.permits.records import unwrapped
-from manager.client.permits.trail import check_entries
-from manager.permits.signing.verify import lacks_only_keys
-from manager.permits.status import place_of
-from policy.permits.audit.report import Filters, Row, row_of
-from policy.plan.messages.failures import counted
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.client.permits.records import unwrapped
+from copyhold.manager.client.permits.trail import check_entries
+from copyhold.manager.permits.signing.verify import lacks_only_keys
+from copyhold.manager.permits.status import place_of
+from copyhold.policy.permits.audit.report import Filters, Row, row_of
+from copyhold.policy.plan.messages.failures import counted
 
 RETENTION = (
     "Permits past their keepFor are deleted, and are missing unless you read them from an export. "

@@ -5,10 +5,10 @@ import io
 import re
 from collections.abc import Callable
 
-from apis.meta import Manifest
-from manager.client.permits.report import Report, Trail
-from policy.kube.timestamps import format_time
-from policy.permits.audit.report import Row
+from copyhold.apis.meta import Manifest
+from copyhold.manager.client.permits.report import Report, Trail
+from copyhold.policy.kube.timestamps import format_time
+from copyhold.policy.permits.audit.report import Row
 
 Value = str | bool | list[str] | None
 

@@ -6,11 +6,11 @@ from collections.abc import Callable
 from datetime import datetime
 from typing import TYPE_CHECKING
 
-from apis.values import value_class
+from copyhold.apis.values import value_class
 
 if TYPE_CHECKING:
-    from apis.problems import Problem
-    from manager.kube.client import ApiCluster
+    from copyhold.apis.problems import Problem
+    from copyhold.manager.kube.client import ApiCluster
 
 
 PROGRAM = "copyhold permit"

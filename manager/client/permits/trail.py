@@ -2,11 +2,11 @@
 
 from collections.abc import Mapping, Sequence
 
-from apis.meta import Manifest
-from manager.client.permits.export import keys_in, keys_place, read_public_keys
-from manager.kube.interfaces import ClusterReader
-from manager.permits.signing.verify import Finding, FindingPart, check
-from manager.permits.status import status_of, who
+from copyhold.apis.meta import Manifest
+from copyhold.manager.client.permits.export import keys_in, keys_place, read_public_keys
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.permits.signing.verify import Finding, FindingPart, check
+from copyhold.manager.permits.status import status_of, who
 
 
 async def cluster_keys(reader: ClusterReader, keys_namespace: str) -> Mapping[str, bytes]:

@@ -5,18 +5,18 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
-from apis.copyhold.permitstatus import Phase
-from apis.copyhold.resourcepermit import TRANSITION
-from apis.meta import Manifest
-from apis.problems import Blocked, Forbidden, Unavailable
-from apis.reasons import Reason
-from manager.client.permits import client
-from manager.client.permits.session import Session
-from manager.client.permits.trail import describe_transition
-from manager.client.permits.watch import watch_until
-from manager.permits.status import phase_of, place_of, status_of
-from policy.permits.approval.actors import same
-from policy.permits.reasons import TransitionReason
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.copyhold.resourcepermit import TRANSITION
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Forbidden, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.permits import client
+from copyhold.manager.client.permits.session import Session
+from copyhold.manager.client.permits.trail import describe_transition
+from copyhold.manager.client.permits.watch import watch_until
+from copyhold.manager.permits.status import phase_of, place_of, status_of
+from copyhold.policy.permits.approval.actors import same
+from copyhold.policy.permits.reasons import TransitionReason
 
 TIMEOUT = 20.0
 """Seconds that the controller has to record a transition that was requested by annotation."""

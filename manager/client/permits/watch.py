@@ -2,12 +2,12 @@
 
 from collections.abc import Callable
 
-from apis.meta import Manifest
-from apis.problems import Gone
-from manager.client.permits import client
-from manager.client.permits.session import Session
-from manager.kube.first_version import first_version
-from manager.permits.status import phase_of, place_of
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Gone
+from copyhold.manager.client.permits import client
+from copyhold.manager.client.permits.session import Session
+from copyhold.manager.kube.first_version import first_version
+from copyhold.manager.permits.status import phase_of, place_of
 
 
 async def watch_until(

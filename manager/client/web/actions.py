@@ -6,19 +6,19 @@ from functools import partial
 
 from aiohttp import web
 
-from apis.kind import Parent
-from apis.meta import REQUEST_RECONCILE
-from apis.problems import Blocked, Gone, Problem, Stale
-from apis.reasons import Reason
-from manager.client.overview.annotating import annotate
-from manager.client.overview.confirming import confirm, read_confirmations
-from manager.client.web.changes import read_changes
-from manager.client.web.page import Page
-from manager.client.web.rollouts import read_stages
-from manager.client.web.subjects import fetch_parent, may_patch
-from policy.findings.finding import Action
-from policy.kube.conditions import ready_of
-from policy.overview.offers import STEERING, check_takes_request, offer
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import REQUEST_RECONCILE
+from copyhold.apis.problems import Blocked, Gone, Problem, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.overview.annotating import annotate
+from copyhold.manager.client.overview.confirming import confirm, read_confirmations
+from copyhold.manager.client.web.changes import read_changes
+from copyhold.manager.client.web.page import Page
+from copyhold.manager.client.web.rollouts import read_stages
+from copyhold.manager.client.web.subjects import fetch_parent, may_patch
+from copyhold.policy.findings.finding import Action
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.overview.offers import STEERING, check_takes_request, offer
 
 MANAGER = "copyhold-console"
 RECONCILE = "reconcile"

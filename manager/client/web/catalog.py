@@ -6,14 +6,14 @@ from typing import NamedTuple
 
 from aiohttp import web
 
-from apis.meta import Manifest
-from apis.problems import Forbidden, Gone
-from manager.client.permits import catalog, client
-from manager.client.permits.terms import terms
-from manager.client.web.page import Page
-from manager.client.web.viewer import Viewer
-from manager.kube.permissions import is_allowed
-from policy.overview.catalog import Offered, grouped, likely_first
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Forbidden, Gone
+from copyhold.manager.client.permits import catalog, client
+from copyhold.manager.client.permits.terms import terms
+from copyhold.manager.client.web.page import Page
+from copyhold.manager.client.web.viewer import Viewer
+from copyhold.manager.kube.permissions import is_allowed
+from copyhold.policy.overview.catalog import Offered, grouped, likely_first
 
 CATALOG_SECONDS = 5.0
 SEARCH_SECONDS = 300.0

@@ -9,29 +9,29 @@ from collections.abc import Callable
 from functools import partial
 from typing import NamedTuple
 
-from apis.kind import Parent
-from apis.meta import Key, Manifest
-from apis.problems import Forbidden, ImpersonationDenied, Invalid, Problem
-from manager.client.inspect.plan import Planner, plan
-from manager.client.inspect.plan_report import Omission, PlannedTarget, PlanReport
-from manager.client.web.page import Page
-from manager.client.web.preview import field_diff
-from manager.client.web.viewer import Viewer
-from manager.common.plan_memory import PlanMemory
-from manager.dryrun.layer import Layer
-from manager.dryrun.preview import Preview, preview_of
-from manager.dryrun.user_reads import UserReads
-from manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
-from manager.kube.published_settings import known_settings
-from manager.reconcile.applying.ssa import resource_for
-from manager.render.coercion import Schemas
-from manager.render.pool import Renderer
-from manager.render.wire import WorkerLimits
-from policy.agenda.requests import handled_token
-from policy.overview.names import drift_of
-from policy.plan.decide import Decision, Owner, Verb
-from policy.rollout.progress import Phase, Progress
-from policy.settings import assumed_settings
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Forbidden, ImpersonationDenied, Invalid, Problem
+from copyhold.manager.client.inspect.plan import Planner, plan
+from copyhold.manager.client.inspect.plan_report import Omission, PlannedTarget, PlanReport
+from copyhold.manager.client.web.page import Page
+from copyhold.manager.client.web.preview import field_diff
+from copyhold.manager.client.web.viewer import Viewer
+from copyhold.manager.common.plan_memory import PlanMemory
+from copyhold.manager.dryrun.layer import Layer
+from copyhold.manager.dryrun.preview import Preview, preview_of
+from copyhold.manager.dryrun.user_reads import UserReads
+from copyhold.manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
+from copyhold.manager.kube.published_settings import known_settings
+from copyhold.manager.reconcile.applying.ssa import resource_for
+from copyhold.manager.render.coercion import Schemas
+from copyhold.manager.render.pool import Renderer
+from copyhold.manager.render.wire import WorkerLimits
+from copyhold.policy.agenda.requests import handled_token
+from copyhold.policy.overview.names import drift_of
+from copyhold.policy.plan.decide import Decision, Owner, Verb
+from copyhold.policy.rollout.progress import Phase, Progress
+from copyhold.policy.settings import assumed_settings
 
 PLAN_SECONDS = 30.0
 """The time limit of a plan, with its wait. The users take turns, because each plan starts a process that renders."""

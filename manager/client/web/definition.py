@@ -4,12 +4,12 @@ import asyncio
 from functools import partial
 from typing import NamedTuple
 
-from apis.kind import Parent
-from apis.problems import Invalid
-from manager.client.web.viewer import Viewer
-from manager.common.yaml_writer import to_yaml
-from policy.overview.outline import Flow, flows_of
-from policy.overview.parent_manifest import shown_parent
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Invalid
+from copyhold.manager.client.web.viewer import Viewer
+from copyhold.manager.common.yaml_writer import to_yaml
+from copyhold.policy.overview.outline import Flow, flows_of
+from copyhold.policy.overview.parent_manifest import shown_parent
 
 
 class Definition(NamedTuple):

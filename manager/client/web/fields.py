@@ -5,13 +5,13 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from apis.copyhold.duration import validate_extended
-from apis.meta import Manifest
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.client.permits.parameters import InvalidValue, SchemaProperty, open_ended, parameters, parse_value
-from policy.kube.timestamps import format_time, parse_time
+from copyhold.apis.copyhold.duration import validate_extended
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.client.permits.parameters import InvalidValue, SchemaProperty, open_ended, parameters, parse_value
+from copyhold.policy.kube.timestamps import format_time, parse_time
 
 OTHERS = "params"
 """The input for the parameters that an open-ended schema does not name."""

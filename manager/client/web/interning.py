@@ -6,7 +6,7 @@ from functools import cached_property
 from typing import Any, cast
 from weakref import WeakValueDictionary
 
-from apis.meta import Manifest
+from copyhold.apis.meta import Manifest
 
 
 class _Interned(dict[str, Any]):

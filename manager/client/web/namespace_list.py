@@ -7,16 +7,16 @@ from functools import partial
 
 from aiohttp import web
 
-from apis.kind import EVERY, Parent, parents
-from manager.client.overview.namespace_view import read_namespace
-from manager.client.web.page import Page
-from manager.client.web.standings import alarms_of
-from manager.client.web.subjects import read_subjects
-from manager.client.web.targets import read_tally
-from manager.client.web.viewer import Viewer
-from policy.findings.collect import findings
-from policy.overview.names import parent_name
-from policy.overview.namespaces import Share, namespace_rows, selected_by, whole_state
+from copyhold.apis.kind import EVERY, Parent, parents
+from copyhold.manager.client.overview.namespace_view import read_namespace
+from copyhold.manager.client.web.page import Page
+from copyhold.manager.client.web.standings import alarms_of
+from copyhold.manager.client.web.subjects import read_subjects
+from copyhold.manager.client.web.targets import read_tally
+from copyhold.manager.client.web.viewer import Viewer
+from copyhold.policy.findings.collect import findings
+from copyhold.policy.overview.names import parent_name
+from copyhold.policy.overview.namespaces import Share, namespace_rows, selected_by, whole_state
 
 
 async def show(page: Page) -> web.Response:

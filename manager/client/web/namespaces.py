@@ -6,20 +6,20 @@ from typing import NamedTuple
 
 from aiohttp import web
 
-from apis.kind import Parent
-from apis.meta import MANAGED, Manifest
-from apis.problems import Forbidden, Problem
-from apis.record import Record
-from manager.client.overview.namespace_view import read_namespace, read_records
-from manager.client.web.overview import with_permissions
-from manager.client.web.page import Page
-from manager.client.web.subjects import read_subjects
-from manager.client.web.viewer import CONNECTIONS, Viewer
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Resource
-from manager.kube.resources import NAMESPACES
-from policy.findings.collect import KINDS, findings
-from policy.findings.placements import Placement, placements_of, selection_of
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import MANAGED, Manifest
+from copyhold.apis.problems import Forbidden, Problem
+from copyhold.apis.record import Record
+from copyhold.manager.client.overview.namespace_view import read_namespace, read_records
+from copyhold.manager.client.web.overview import with_permissions
+from copyhold.manager.client.web.page import Page
+from copyhold.manager.client.web.subjects import read_subjects
+from copyhold.manager.client.web.viewer import CONNECTIONS, Viewer
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.kube.resources import NAMESPACES
+from copyhold.policy.findings.collect import KINDS, findings
+from copyhold.policy.findings.placements import Placement, placements_of, selection_of
 
 
 class Contents(NamedTuple):

@@ -19,14 +19,14 @@ from joserfc.jwk import KeySet, KeySetSerialization
 from joserfc.jws import JWSRegistry
 from yarl import URL
 
-from apis.problems import Forbidden, Invalid, Problem, Unavailable
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.kube.auth.issuer import ERRORS, FORM, Issuer, json_of
-from manager.transport.endpoint import Response
-from manager.transport.proxy import basic
-from manager.transport.tls import client_context
-from policy.sign_in import account_prompt, error_description
+from copyhold.apis.problems import Forbidden, Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.auth.issuer import ERRORS, FORM, Issuer, json_of
+from copyhold.manager.transport.endpoint import Response
+from copyhold.manager.transport.proxy import basic
+from copyhold.manager.transport.tls import client_context
+from copyhold.policy.sign_in import account_prompt, error_description
 
 CONFIGURATION_SECONDS = 60.0
 """How long the provider's configuration is cached. Its keys are read for each sign-in, so a key rotation works at once."""

@@ -6,12 +6,12 @@ from dataclasses import replace
 
 from aiohttp import web
 
-from apis.problems import Blocked
-from manager.client.web import permit_list
-from manager.client.web.page import Page
-from manager.client.web.subjects import PARENT_KINDS, may_patch, read_subjects
-from policy.findings.collect import KINDS, findings
-from policy.findings.finding import Action, Finding
+from copyhold.apis.problems import Blocked
+from copyhold.manager.client.web import permit_list
+from copyhold.manager.client.web.page import Page
+from copyhold.manager.client.web.subjects import PARENT_KINDS, may_patch, read_subjects
+from copyhold.policy.findings.collect import KINDS, findings
+from copyhold.policy.findings.finding import Action, Finding
 
 
 async def show_first(page: Page) -> web.Response:

@@ -10,11 +10,11 @@ from typing import Any
 from aiohttp import web
 from yarl import URL
 
-from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Stale
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.client.web.rendering import html
-from manager.client.web.viewer import Viewer
+from copyhold.apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.client.web.rendering import html
+from copyhold.manager.client.web.viewer import Viewer
 
 ROWS = 50
 NAMESPACE = "[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?"

@@ -4,17 +4,17 @@ import asyncio
 
 from aiohttp import web
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from apis.problems import Problem, Unavailable
-from manager.client.permits import client
-from manager.client.web.interning import derived
-from manager.client.web.page import Page
-from manager.client.web.review import is_too_long, own_actor, refusal
-from manager.permits.status import awaits_review, grants_access, is_requester, phase_of
-from policy.permits.audit.report import holders_of
-from policy.permits.permissions.access import access_of
-from policy.plan.messages.failures import counted
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Problem, Unavailable
+from copyhold.manager.client.permits import client
+from copyhold.manager.client.web.interning import derived
+from copyhold.manager.client.web.page import Page
+from copyhold.manager.client.web.review import is_too_long, own_actor, refusal
+from copyhold.manager.permits.status import awaits_review, grants_access, is_requester, phase_of
+from copyhold.policy.permits.audit.report import holders_of
+from copyhold.policy.permits.permissions.access import access_of
+from copyhold.policy.plan.messages.failures import counted
 
 CHECK_SECONDS = 5.0
 """How long a list waits for its dry runs. They continue after that, so that a slow webhook does not hide the Active permits."""

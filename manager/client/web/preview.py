@@ -6,18 +6,18 @@ from collections.abc import Iterator
 from difflib import SequenceMatcher
 from typing import Any, NamedTuple
 
-from apis.meta import Manifest, Ref
-from apis.problems import Problem
-from manager.client.web.viewer import Viewer
-from manager.common.yaml_writer import to_yaml
-from manager.permits.snapshot.compare import key_of
-from manager.permits.snapshot.layout import targets_of
-from manager.permits.status import phase_of, status_of
-from policy.overview.manifests import HIDDEN
-from policy.permits.phases.schedule import UNDECIDED
-from policy.permits.revocation.fail_safe import without_timers
-from policy.ssa.fields import at, steps
-from policy.ssa.masking import is_secret, mask_targets
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.problems import Problem
+from copyhold.manager.client.web.viewer import Viewer
+from copyhold.manager.common.yaml_writer import to_yaml
+from copyhold.manager.permits.snapshot.compare import key_of
+from copyhold.manager.permits.snapshot.layout import targets_of
+from copyhold.manager.permits.status import phase_of, status_of
+from copyhold.policy.overview.manifests import HIDDEN
+from copyhold.policy.permits.phases.schedule import UNDECIDED
+from copyhold.policy.permits.revocation.fail_safe import without_timers
+from copyhold.policy.ssa.fields import at, steps
+from copyhold.policy.ssa.masking import is_secret, mask_targets
 
 
 class Diff(NamedTuple):

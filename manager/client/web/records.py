@@ -1,11 +1,11 @@
 """Watches the PermitRecords that the user may read."""
 
-from apis.copyhold.permitrecord import KIND
-from apis.meta import Manifest
-from apis.problems import Blocked, Gone
-from manager.client.permits import client
-from manager.client.permits.records import FORBIDDEN, gap_of
-from manager.client.web.viewer import Viewer
+from copyhold.apis.copyhold.permitrecord import KIND
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Gone
+from copyhold.manager.client.permits import client
+from copyhold.manager.client.permits.records import FORBIDDEN, gap_of
+from copyhold.manager.client.web.viewer import Viewer
 
 
 async def find_records(viewer: Viewer) -> tuple[list[Manifest], str]:

@@ -12,21 +12,21 @@ from jinja2 import ChainableUndefined, Environment, PackageLoader, pass_context
 from jinja2.runtime import Context
 from markupsafe import Markup
 
-from apis.problems import Problem
-from manager.client.permits.parameters import format_value
-from manager.client.permits.terms import approvers, automatic_and_start
-from manager.client.web.remedies import for_browser
-from manager.common.yaml_writer import to_yaml
-from manager.permits.status import count_approvals, obstacle, phase_end, span, who
-from policy.kube.timestamps import format_time
-from policy.overview.names import result_name, rollout_name
-from policy.permits.audit.ending import ending_of
-from policy.permits.audit.excess import excess_of
-from policy.permits.audit.period import period_of
-from policy.permits.permissions.access import for_review, namespaces_of
-from policy.permits.phases.schedule import time_limit
-from policy.permits.revocation.untraceable import untraceable_note
-from policy.plan.messages.failures import counted, some
+from copyhold.apis.problems import Problem
+from copyhold.manager.client.permits.parameters import format_value
+from copyhold.manager.client.permits.terms import approvers, automatic_and_start
+from copyhold.manager.client.web.remedies import for_browser
+from copyhold.manager.common.yaml_writer import to_yaml
+from copyhold.manager.permits.status import count_approvals, obstacle, phase_end, span, who
+from copyhold.policy.kube.timestamps import format_time
+from copyhold.policy.overview.names import result_name, rollout_name
+from copyhold.policy.permits.audit.ending import ending_of
+from copyhold.policy.permits.audit.excess import excess_of
+from copyhold.policy.permits.audit.period import period_of
+from copyhold.policy.permits.permissions.access import for_review, namespaces_of
+from copyhold.policy.permits.phases.schedule import time_limit
+from copyhold.policy.permits.revocation.untraceable import untraceable_note
+from copyhold.policy.plan.messages.failures import counted, some
 
 _JOINERS = "\N{ZERO WIDTH JOINER}\N{ZERO WIDTH NON-JOINER}"  # Persian, Indic scripts and emoji need them
 _CODE_OR_TIME = re.compile(r"(`[^`\n]+`|(?<!\S)\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ)")

@@ -6,20 +6,20 @@ from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
 from aiohttp import web
 
-from apis.meta import Manifest
-from apis.problems import Invalid, Problem
-from apis.reasons import Reason
-from manager.client.permits import client
-from manager.client.permits.records import unwrapped, with_records
-from manager.client.permits.report import OTHER_NAMESPACES, Checker, build_report
-from manager.client.permits.report_formats import as_csv
-from manager.client.permits.trail import cluster_keys
-from manager.client.web.interning import derived
-from manager.client.web.page import Page
-from manager.client.web.records import find_records
-from manager.client.web.viewer import Viewer
-from manager.permits.signing.verify import key_ids
-from policy.permits.audit.report import Filters, parse_period
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.permits import client
+from copyhold.manager.client.permits.records import unwrapped, with_records
+from copyhold.manager.client.permits.report import OTHER_NAMESPACES, Checker, build_report
+from copyhold.manager.client.permits.report_formats import as_csv
+from copyhold.manager.client.permits.trail import cluster_keys
+from copyhold.manager.client.web.interning import derived
+from copyhold.manager.client.web.page import Page
+from copyhold.manager.client.web.records import find_records
+from copyhold.manager.client.web.viewer import Viewer
+from copyhold.manager.permits.signing.verify import key_ids
+from copyhold.policy.permits.audit.report import Filters, parse_period
 
 
 async def show(page: Page) -> web.Response:

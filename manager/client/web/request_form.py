@@ -4,15 +4,15 @@ from collections.abc import Mapping
 
 from aiohttp import web
 
-from apis.meta import Manifest
-from apis.problems import Gone, Invalid, Problem
-from apis.reasons import Reason
-from manager.client.permits import client
-from manager.client.permits.terms import terms
-from manager.client.web import catalog
-from manager.client.web.fields import duration_of, fields_of, read_params, start_of
-from manager.client.web.page import Page
-from manager.permits.status import place_of
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Gone, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.permits import client
+from copyhold.manager.client.permits.terms import terms
+from copyhold.manager.client.web import catalog
+from copyhold.manager.client.web.fields import duration_of, fields_of, read_params, start_of
+from copyhold.manager.client.web.page import Page
+from copyhold.manager.permits.status import place_of
 
 
 async def _template(page: Page) -> Manifest:

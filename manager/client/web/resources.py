@@ -5,21 +5,21 @@ from typing import NamedTuple
 
 from aiohttp import web
 
-from apis.kind import Parent
-from manager.client.web.changes import read_changes
-from manager.client.web.definition import read_definition
-from manager.client.web.page import Page
-from manager.client.web.rollouts import read_stages
-from manager.client.web.standings import alarms_of
-from manager.client.web.subjects import PARENT_KINDS, fetch_parent, may_patch, read_subjects
-from manager.client.web.targets import may_reach, read_targets
-from policy.agenda.requests import handled_token, requested_token, takes_requests
-from policy.findings.collect import findings
-from policy.findings.finding import Finding
-from policy.overview.grid import as_list, columns_of, fits_grid, matching
-from policy.overview.names import Name, drift_of, parent_name
-from policy.overview.states import State, parent_standing
-from policy.rollout.progress import Requests
+from copyhold.apis.kind import Parent
+from copyhold.manager.client.web.changes import read_changes
+from copyhold.manager.client.web.definition import read_definition
+from copyhold.manager.client.web.page import Page
+from copyhold.manager.client.web.rollouts import read_stages
+from copyhold.manager.client.web.standings import alarms_of
+from copyhold.manager.client.web.subjects import PARENT_KINDS, fetch_parent, may_patch, read_subjects
+from copyhold.manager.client.web.targets import may_reach, read_targets
+from copyhold.policy.agenda.requests import handled_token, requested_token, takes_requests
+from copyhold.policy.findings.collect import findings
+from copyhold.policy.findings.finding import Finding
+from copyhold.policy.overview.grid import as_list, columns_of, fits_grid, matching
+from copyhold.policy.overview.names import Name, drift_of, parent_name
+from copyhold.policy.overview.states import State, parent_standing
+from copyhold.policy.rollout.progress import Requests
 
 COLUMNS = 25
 

@@ -5,24 +5,24 @@ from functools import partial
 
 from aiohttp import web
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest, text_at
-from apis.problems import Blocked, Gone, Invalid, Problem, Stale, Unavailable
-from apis.reasons import Reason
-from manager.client.permits import client
-from manager.client.permits.identity import comparable
-from manager.client.permits.overlap import warnings_about
-from manager.client.permits.records import newest, unwrapped
-from manager.client.permits.trail import check_entries, cluster_keys
-from manager.client.permits.transition import request_transition
-from manager.client.web.fields import duration_of
-from manager.client.web.interning import derived
-from manager.client.web.page import Page
-from manager.client.web.preview import preview, without_secret_values
-from manager.client.web.records import find_records
-from manager.client.web.request_form import create
-from manager.client.web.viewer import Viewer
-from manager.permits.status import (
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest, text_at
+from copyhold.apis.problems import Blocked, Gone, Invalid, Problem, Stale, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.permits import client
+from copyhold.manager.client.permits.identity import comparable
+from copyhold.manager.client.permits.overlap import warnings_about
+from copyhold.manager.client.permits.records import newest, unwrapped
+from copyhold.manager.client.permits.trail import check_entries, cluster_keys
+from copyhold.manager.client.permits.transition import request_transition
+from copyhold.manager.client.web.fields import duration_of
+from copyhold.manager.client.web.interning import derived
+from copyhold.manager.client.web.page import Page
+from copyhold.manager.client.web.preview import preview, without_secret_values
+from copyhold.manager.client.web.records import find_records
+from copyhold.manager.client.web.request_form import create
+from copyhold.manager.client.web.viewer import Viewer
+from copyhold.manager.permits.status import (
     approval_objection,
     digest_of,
     is_requester,
@@ -31,15 +31,15 @@ from manager.permits.status import (
     status_of,
     was_withdrawn,
 )
-from policy.kube.conditions import ready_of
-from policy.permits.approval.terms import TOO_LONG
-from policy.permits.exceptions.preview import NEEDS_CONTROLLER, lost_values, needs_controller
-from policy.permits.permissions.access import access_of
-from policy.permits.permissions.overlap import overlap_warnings
-from policy.permits.permissions.roles import subject
-from policy.permits.phases.schedule import ENDED, UNDECIDED
-from policy.permits.revocation.fail_safe import timer_note, without_timers
-from policy.permits.revocation.sessions import session_warning
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.permits.approval.terms import TOO_LONG
+from copyhold.policy.permits.exceptions.preview import NEEDS_CONTROLLER, lost_values, needs_controller
+from copyhold.policy.permits.permissions.access import access_of
+from copyhold.policy.permits.permissions.overlap import overlap_warnings
+from copyhold.policy.permits.permissions.roles import subject
+from copyhold.policy.permits.phases.schedule import ENDED, UNDECIDED
+from copyhold.policy.permits.revocation.fail_safe import timer_note, without_timers
+from copyhold.policy.permits.revocation.sessions import session_warning
 
 DRY_RUN_SECONDS = 300.0
 """How long the result of a dry run is cached for an unchanged permit. Each dry run adds a write to the audit log."""

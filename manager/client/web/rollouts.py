@@ -1,14 +1,14 @@
 """Reads the stages of a running rollout, as the user."""
 
-from apis.copyhold.tenant import KIND as TENANT
-from apis.kind import Parent
-from apis.problems import Invalid
-from apis.record import SHARED
-from manager.client.web.targets import is_by_tenant, read_targets
-from manager.client.web.viewer import Viewer
-from manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
-from policy.overview.stages import DrawnStage, stages_of
-from policy.rollout.progress import Phase, Progress
+from copyhold.apis.copyhold.tenant import KIND as TENANT
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Invalid
+from copyhold.apis.record import SHARED
+from copyhold.manager.client.web.targets import is_by_tenant, read_targets
+from copyhold.manager.client.web.viewer import Viewer
+from copyhold.manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
+from copyhold.policy.overview.stages import DrawnStage, stages_of
+from copyhold.policy.rollout.progress import Phase, Progress
 
 
 async def read_stages(viewer: Viewer, parent: Parent) -> list[DrawnStage]:

@@ -13,9 +13,9 @@ from urllib.parse import parse_qs
 from aiohttp import web
 from aiohttp.typedefs import Handler, Middleware
 
-from apis.problems import Gone, Invalid, Problem
-from apis.reasons import Reason
-from manager.client.web import (
+from copyhold.apis.problems import Gone, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.web import (
     actions,
     catalog,
     namespace_list,
@@ -28,12 +28,12 @@ from manager.client.web import (
     review,
     target_page,
 )
-from manager.client.web.guard import HOST, Guard, add_headers
-from manager.client.web.page import Page, Site, http_status
-from manager.client.web.sign_in import SignIn
-from manager.client.web.viewer import Viewer
-from manager.transport.listener import all_addresses
-from manager.transport.proxy import authority
+from copyhold.manager.client.web.guard import HOST, Guard, add_headers
+from copyhold.manager.client.web.page import Page, Site, http_status
+from copyhold.manager.client.web.sign_in import SignIn
+from copyhold.manager.client.web.viewer import Viewer
+from copyhold.manager.transport.listener import all_addresses
+from copyhold.manager.transport.proxy import authority
 
 View = Callable[[Page], Awaitable[web.Response]]
 

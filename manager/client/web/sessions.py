@@ -6,13 +6,13 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from ssl import CERT_REQUIRED
 
-from apis.problems import Forbidden, Invalid
-from apis.reasons import Reason
-from manager.client.web.oidc import Token
-from manager.client.web.viewer import Viewer
-from manager.transport.endpoint import Endpoint
-from policy.permits.approval.actors import actor_of
-from policy.sign_in import displaced
+from copyhold.apis.problems import Forbidden, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.client.web.oidc import Token
+from copyhold.manager.client.web.viewer import Viewer
+from copyhold.manager.transport.endpoint import Endpoint
+from copyhold.policy.permits.approval.actors import actor_of
+from copyhold.policy.sign_in import displaced
 
 
 @dataclass(slots=True)

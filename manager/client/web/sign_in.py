@@ -13,14 +13,14 @@ from aiohttp.typedefs import Handler
 from cryptography.fernet import Fernet, InvalidToken
 from yarl import URL
 
-from apis.problems import Forbidden, Problem
-from manager.client.web.guard import check_origin, is_foreign
-from manager.client.web.oidc import Attempt, OidcClient, Provider
-from manager.client.web.page import Site
-from manager.client.web.rendering import html
-from manager.client.web.sessions import Sessions, UserSession
-from manager.client.web.viewer import Viewer
-from policy.sign_in import local_path
+from copyhold.apis.problems import Forbidden, Problem
+from copyhold.manager.client.web.guard import check_origin, is_foreign
+from copyhold.manager.client.web.oidc import Attempt, OidcClient, Provider
+from copyhold.manager.client.web.page import Site
+from copyhold.manager.client.web.rendering import html
+from copyhold.manager.client.web.sessions import Sessions, UserSession
+from copyhold.manager.client.web.viewer import Viewer
+from copyhold.policy.sign_in import local_path
 
 SESSION_COOKIE = "__Host-copyhold-session"
 BROWSER_COOKIE = "__Host-copyhold-sign-in"

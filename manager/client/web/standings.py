@@ -2,8 +2,8 @@
 
 from collections.abc import Iterable
 
-from policy.findings.finding import Finding, Urgency
-from policy.overview.names import Alarm, Name
+from copyhold.policy.findings.finding import Finding, Urgency
+from copyhold.policy.overview.names import Alarm, Name
 
 _NAMES = {Urgency.ACCESS: Name.FAILED, Urgency.FAILED: Name.FAILED, Urgency.WAITING: Name.WAITING}
 

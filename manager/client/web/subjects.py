@@ -5,12 +5,12 @@ from collections.abc import Iterable
 from functools import partial
 from typing import NamedTuple
 
-from apis.intent import Family
-from apis.kind import EVERY, Kind, Parent, parents
-from apis.problems import Gone
-from manager.client.web.page import Page
-from manager.client.web.viewer import Found, Viewer
-from manager.kube.permissions import is_allowed
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import EVERY, Kind, Parent, parents
+from copyhold.apis.problems import Gone
+from copyhold.manager.client.web.page import Page
+from copyhold.manager.client.web.viewer import Found, Viewer
+from copyhold.manager.kube.permissions import is_allowed
 
 PARENT_KINDS = {kind.crd_name: kind for kind in parents(EVERY) if not kind.traits.temporary}
 

@@ -5,18 +5,18 @@ from typing import NamedTuple
 
 from aiohttp import web
 
-from apis.kind import Parent
-from apis.meta import Key, Manifest, split_api_version, text_at
-from apis.problems import Blocked, Forbidden, Gone
-from manager.client.web.page import Page
-from manager.client.web.subjects import fetch_parent
-from manager.client.web.targets import read_targets
-from manager.client.web.viewer import HEARTBEAT_SECONDS, Viewer
-from manager.kube.interfaces import Resource
-from manager.kube.resources import SECRETS
-from manager.reconcile.planning.live import resource_of
-from policy.overview.grid import Cell
-from policy.overview.manifests import may_contain_secret, shown_manifest
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest, split_api_version, text_at
+from copyhold.apis.problems import Blocked, Forbidden, Gone
+from copyhold.manager.client.web.page import Page
+from copyhold.manager.client.web.subjects import fetch_parent
+from copyhold.manager.client.web.targets import read_targets
+from copyhold.manager.client.web.viewer import HEARTBEAT_SECONDS, Viewer
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.kube.resources import SECRETS
+from copyhold.manager.reconcile.planning.live import resource_of
+from copyhold.policy.overview.grid import Cell
+from copyhold.policy.overview.manifests import may_contain_secret, shown_manifest
 
 EVENTS = Resource("", "v1", "Event", "events", namespaced=True)
 RECENT = 20

@@ -5,19 +5,19 @@ from collections import Counter
 from collections.abc import Collection
 from typing import NamedTuple
 
-from apis.intent import ScopeKind
-from apis.kind import Parent
-from apis.meta import text_at
-from apis.problems import Blocked, Forbidden
-from apis.record import Record
-from manager.client.web.viewer import Viewer
-from manager.reconcile.storage.inventory import Inventory
-from policy.findings.finding import UNREADABLE
-from policy.findings.places import ListedTargets
-from policy.overview.grid import Row, hides_failure, rows_of
-from policy.overview.namespaces import Tally, tally_of
-from policy.overview.states import State, parent_standing, unit_standings
-from policy.plan.messages.failures import counted, target_causes
+from copyhold.apis.intent import ScopeKind
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import text_at
+from copyhold.apis.problems import Blocked, Forbidden
+from copyhold.apis.record import Record
+from copyhold.manager.client.web.viewer import Viewer
+from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.policy.findings.finding import UNREADABLE
+from copyhold.policy.findings.places import ListedTargets
+from copyhold.policy.overview.grid import Row, hides_failure, rows_of
+from copyhold.policy.overview.namespaces import Tally, tally_of
+from copyhold.policy.overview.states import State, parent_standing, unit_standings
+from copyhold.policy.plan.messages.failures import counted, target_causes
 
 
 class Targets(NamedTuple):

@@ -10,26 +10,26 @@ from dataclasses import field
 from datetime import UTC, datetime
 from typing import Any, cast
 
-from apis.meta import Manifest
-from apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
-from apis.values import value_class
-from manager.client.overview.controller_health import ControllerHealth, Health, read_health
-from manager.client.permits.client import MAX_NAMESPACES, PERMIT
-from manager.client.permits.session import HOME, Session
-from manager.client.web.interning import interned
-from manager.common.frontends import report_retry
-from manager.kube.client import PAGE, ApiCluster
-from manager.kube.clock import ServerTime
-from manager.kube.interfaces import Event, Listing, Resource
-from manager.kube.published_settings import controller_namespace, read_binding
-from manager.kube.resources import NAMESPACES
-from manager.kube.watch import WatchState, follow
-from manager.kube.watch_view import Replace
-from manager.transport.client import Client
-from manager.transport.endpoint import Endpoint
-from policy.account import Accounts
-from policy.permits.approval.actors import actor_of
-from policy.plan.messages.failures import some
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
+from copyhold.apis.values import value_class
+from copyhold.manager.client.overview.controller_health import ControllerHealth, Health, read_health
+from copyhold.manager.client.permits.client import MAX_NAMESPACES, PERMIT
+from copyhold.manager.client.permits.session import HOME, Session
+from copyhold.manager.client.web.interning import interned
+from copyhold.manager.common.frontends import report_retry
+from copyhold.manager.kube.client import PAGE, ApiCluster
+from copyhold.manager.kube.clock import ServerTime
+from copyhold.manager.kube.interfaces import Event, Listing, Resource
+from copyhold.manager.kube.published_settings import controller_namespace, read_binding
+from copyhold.manager.kube.resources import NAMESPACES
+from copyhold.manager.kube.watch import WatchState, follow
+from copyhold.manager.kube.watch_view import Replace
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.endpoint import Endpoint
+from copyhold.policy.account import Accounts
+from copyhold.policy.permits.approval.actors import actor_of
+from copyhold.policy.plan.messages.failures import some
 
 CACHE_SECONDS = 30.0
 HEARTBEAT_SECONDS = 4.0

@@ -11,12 +11,12 @@
 
 from typing import Protocol
 
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.apimachinery.meta.attributes import User
-from manager.apimachinery.meta.status import Cause, ObjectName, forbidden, not_found
-from manager.embedded.storage.store import Store, StoreKey
-from manager.embedded.storage.target import Target
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.meta.attributes import User
+from copyhold.manager.apimachinery.meta.status import Cause, ObjectName, forbidden, not_found
+from copyhold.manager.embedded.storage.store import Store, StoreKey
+from copyhold.manager.embedded.storage.target import Target
 
 CREATE, UPDATE, DELETE, CONNECT = "CREATE", "UPDATE", "DELETE", "CONNECT"
 IMMORTAL = ("default", "kube-system", "kube-public")

@@ -3,28 +3,28 @@
 from collections.abc import Callable, Iterable, Mapping
 from datetime import datetime
 
-from apis.meta import Manifest
-from manager.apimachinery.crd.published import openapi_of
-from manager.apimachinery.kinds import openapi
-from manager.apimachinery.meta.attributes import RequestAttributes, User
-from manager.apimachinery.meta.served import Served
-from manager.apimachinery.policies.request import Operation, VersionedKind, VersionedResource
-from manager.apimachinery.strategy import Strategy
-from manager.embedded.apiserver.admission import CREATE, Admission, Attempt
-from manager.embedded.apiserver.defining import strategy_of
-from manager.embedded.apiserver.discovery import DiscoveryDocuments
-from manager.embedded.apiserver.server import ApiServer
-from manager.embedded.apiserver.subresources import scale_of
-from manager.embedded.auth.authenticate import Authenticator
-from manager.embedded.auth.escalation import check_escalation
-from manager.embedded.auth.rbac import RbacAuthorizer
-from manager.embedded.auth.reviews import Reviews
-from manager.embedded.auth.tokens import Tokens
-from manager.embedded.policies import AdmissionRequest, Policies
-from manager.embedded.storage.registry import Registry
-from manager.embedded.storage.store import Store, StoreKey
-from manager.embedded.storage.target import Target
-from manager.embedded.webhooks import Webhooks
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.crd.published import openapi_of
+from copyhold.manager.apimachinery.kinds import openapi
+from copyhold.manager.apimachinery.meta.attributes import RequestAttributes, User
+from copyhold.manager.apimachinery.meta.served import Served
+from copyhold.manager.apimachinery.policies.request import Operation, VersionedKind, VersionedResource
+from copyhold.manager.apimachinery.strategy import Strategy
+from copyhold.manager.embedded.apiserver.admission import CREATE, Admission, Attempt
+from copyhold.manager.embedded.apiserver.defining import strategy_of
+from copyhold.manager.embedded.apiserver.discovery import DiscoveryDocuments
+from copyhold.manager.embedded.apiserver.server import ApiServer
+from copyhold.manager.embedded.apiserver.subresources import scale_of
+from copyhold.manager.embedded.auth.authenticate import Authenticator
+from copyhold.manager.embedded.auth.escalation import check_escalation
+from copyhold.manager.embedded.auth.rbac import RbacAuthorizer
+from copyhold.manager.embedded.auth.reviews import Reviews
+from copyhold.manager.embedded.auth.tokens import Tokens
+from copyhold.manager.embedded.policies import AdmissionRequest, Policies
+from copyhold.manager.embedded.storage.registry import Registry
+from copyhold.manager.embedded.storage.store import Store, StoreKey
+from copyhold.manager.embedded.storage.target import Target
+from copyhold.manager.embedded.webhooks import Webhooks
 
 CRDS = "customresourcedefinitions.apiextensions.k8s.io"
 _VERBS = {"CREATE": "create", "UPDATE": "update", "DELETE": "delete"}

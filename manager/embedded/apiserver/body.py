@@ -10,14 +10,14 @@ import orjson
 import yaml
 import yaml.scanner
 
-from apis.meta import Manifest, split_api_version
-from manager.apimachinery.kinds.types import facts
-from manager.apimachinery.meta.served import Served
-from manager.apimachinery.meta.status import Cause, ObjectName, StatusError, bad_request, invalid, too_large, unsupported
-from manager.embedded.apiserver import protobuf
-from manager.embedded.meta.request import JSON
-from manager.embedded.storage.target import APPLY
-from policy.kube.go_json import fault
+from copyhold.apis.meta import Manifest, split_api_version
+from copyhold.manager.apimachinery.kinds.types import facts
+from copyhold.manager.apimachinery.meta.served import Served
+from copyhold.manager.apimachinery.meta.status import Cause, ObjectName, StatusError, bad_request, invalid, too_large, unsupported
+from copyhold.manager.embedded.apiserver import protobuf
+from copyhold.manager.embedded.meta.request import JSON
+from copyhold.manager.embedded.storage.target import APPLY
+from copyhold.policy.kube.go_json import fault
 
 LIMIT = 3 * 1024 * 1024
 """The maximum size of a body in bytes, as on the real server."""

@@ -3,11 +3,11 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds import openapi
-from manager.apimachinery.meta.attributes import MASTERS, User
-from manager.embedded.apiserver.server import ApiServer
-from manager.embedded.storage.target import RequestOptions, Target
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds import openapi
+from copyhold.manager.apimachinery.meta.attributes import MASTERS, User
+from copyhold.manager.embedded.apiserver.server import ApiServer
+from copyhold.manager.embedded.storage.target import RequestOptions, Target
 
 SERVER = User("system:apiserver", groups=(MASTERS,))
 NAMESPACES = ("default", "kube-system", "kube-public", "kube-node-lease")

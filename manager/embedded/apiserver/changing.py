@@ -4,11 +4,11 @@ from typing import Any
 
 import orjson
 
-from apis.meta import Manifest
-from manager.apimachinery.meta.served import Served
-from manager.apimachinery.meta.status import bad_request
-from manager.embedded.apiserver.body import JSON_PATCH, MERGE, STRATEGIC
-from manager.embedded.patch import jsonpatch
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.meta.served import Served
+from copyhold.manager.apimachinery.meta.status import bad_request
+from copyhold.manager.embedded.apiserver.body import JSON_PATCH, MERGE, STRATEGIC
+from copyhold.manager.embedded.patch import jsonpatch
 
 
 def patched(media: str, live: Manifest, change: Any, served: Served) -> Any:

@@ -2,13 +2,13 @@
 
 from datetime import datetime
 
-from apis.meta import Manifest
-from manager.apimachinery.crd import definitions
-from manager.apimachinery.meta.served import Served
-from manager.apimachinery.meta.status import Cause
-from manager.apimachinery.policies.checks import check_binding, check_policy
-from manager.apimachinery.strategy import Strategy, strategy
-from manager.embedded.policies.policies import BINDINGS, POLICIES
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.crd import definitions
+from copyhold.manager.apimachinery.meta.served import Served
+from copyhold.manager.apimachinery.meta.status import Cause
+from copyhold.manager.apimachinery.policies.checks import check_binding, check_policy
+from copyhold.manager.apimachinery.strategy import Strategy, strategy
+from copyhold.manager.embedded.policies.policies import BINDINGS, POLICIES
 
 CRDS = "customresourcedefinitions.apiextensions.k8s.io"
 

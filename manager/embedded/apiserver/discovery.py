@@ -8,11 +8,11 @@ from urllib.parse import quote
 
 import orjson
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds import openapi
-from manager.apimachinery.meta.served import Served
-from manager.embedded.meta.request import Reply
-from manager.embedded.storage.registry import Registry
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds import openapi
+from copyhold.manager.apimachinery.meta.served import Served
+from copyhold.manager.embedded.meta.request import Reply
+from copyhold.manager.embedded.storage.registry import Registry
 
 AGGREGATED = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
 VERSION = "1.37"

@@ -18,15 +18,15 @@ from http import HTTPStatus
 from typing import Any, Final, cast
 from urllib.parse import unquote
 
-from manager.apimachinery.meta.status import StatusError, internal
-from manager.embedded.apiserver.body import LIMIT
-from manager.embedded.apiserver.server import Answer, ApiServer, failure
-from manager.embedded.apiserver.watching import Watch
-from manager.embedded.meta.request import Reply, Request
-from manager.embedded.storage.journal import Journal
-from manager.embedded.storage.store import Store, StoreChange
-from manager.embedded.webhooks import Unanswered, answered, ask
-from manager.transport.server import PROCEED, REFUSAL, Received, Receiver
+from copyhold.manager.apimachinery.meta.status import StatusError, internal
+from copyhold.manager.embedded.apiserver.body import LIMIT
+from copyhold.manager.embedded.apiserver.server import Answer, ApiServer, failure
+from copyhold.manager.embedded.apiserver.watching import Watch
+from copyhold.manager.embedded.meta.request import Reply, Request
+from copyhold.manager.embedded.storage.journal import Journal
+from copyhold.manager.embedded.storage.store import Store, StoreChange
+from copyhold.manager.embedded.webhooks import Unanswered, answered, ask
+from copyhold.manager.transport.server import PROCEED, REFUSAL, Received, Receiver
 
 HOST: Final = "127.0.0.1"
 EARLY = 100

@@ -8,14 +8,14 @@ import binascii
 
 import orjson
 
-from apis.values import value_class
-from manager.apimachinery.meta.selectors import everything, fields, labels
-from manager.apimachinery.meta.status import Cause, ObjectName, StatusError, bad_request, expired, invalid
-from manager.embedded.apiserver.presenting import Page
-from manager.embedded.apiserver.watching import ObjectFilter
-from manager.embedded.meta.request import Request
-from manager.embedded.storage.store import Store, Stored
-from manager.embedded.storage.target import Target, bad_number
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.meta.selectors import everything, fields, labels
+from copyhold.manager.apimachinery.meta.status import Cause, ObjectName, StatusError, bad_request, expired, invalid
+from copyhold.manager.embedded.apiserver.presenting import Page
+from copyhold.manager.embedded.apiserver.watching import ObjectFilter
+from copyhold.manager.embedded.meta.request import Request
+from copyhold.manager.embedded.storage.store import Store, Stored
+from copyhold.manager.embedded.storage.target import Target, bad_number
 
 EXACT, NOT_OLDER = "Exact", "NotOlderThan"
 _ANY_FIELDS = ("metadata.name", "metadata.namespace")

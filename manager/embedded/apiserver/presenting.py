@@ -12,14 +12,14 @@ from typing import Any, Protocol
 
 import orjson
 
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.apimachinery.meta import convert
-from manager.apimachinery.meta.served import Served, TableColumn
-from manager.apimachinery.meta.status import StatusError, not_acceptable
-from manager.common.yaml_writer import compact_yaml
-from manager.embedded.meta.request import JSON
-from manager.embedded.storage.store import Stored
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.meta import convert
+from copyhold.manager.apimachinery.meta.served import Served, TableColumn
+from copyhold.manager.apimachinery.meta.status import StatusError, not_acceptable
+from copyhold.manager.common.yaml_writer import compact_yaml
+from copyhold.manager.embedded.meta.request import JSON
+from copyhold.manager.embedded.storage.store import Stored
 
 YAML = "application/yaml"
 OFFERED = (JSON, YAML, "application/vnd.kubernetes.protobuf")

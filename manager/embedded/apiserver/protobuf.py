@@ -16,9 +16,9 @@ from typing import Any
 
 import orjson
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds.openapi import DATA
-from manager.apimachinery.kinds.types import facts
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds.openapi import DATA
+from copyhold.manager.apimachinery.kinds.types import facts
 
 MEDIA = "application/vnd.kubernetes.protobuf"
 FILE = DATA / "wire.z"

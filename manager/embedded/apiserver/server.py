@@ -12,27 +12,27 @@ from typing import Any
 
 import orjson
 
-from apis.meta import Manifest
-from manager.apimachinery.meta.attributes import RequestAttributes, User
-from manager.apimachinery.meta.selectors import fields
-from manager.apimachinery.meta.served import Served
-from manager.apimachinery.meta.status import StatusError, bad_request, no_such_path, not_found
-from manager.embedded.apiserver import body, paging, subresources
-from manager.embedded.apiserver.admission import Admission
-from manager.embedded.apiserver.discovery import AGGREGATED, DiscoveryDocuments, openapi_v2, version
-from manager.embedded.apiserver.presenting import Presenter, accepted
-from manager.embedded.apiserver.verbs import Done, Verbs
-from manager.embedded.apiserver.watching import Watch
-from manager.embedded.auth.authenticate import Authenticator
-from manager.embedded.auth.impersonation import Impersonation
-from manager.embedded.auth.rbac import RbacAuthorizer
-from manager.embedded.auth.reviews import Reviews
-from manager.embedded.meta.request import Reply, Request, Route, place
-from manager.embedded.storage import target
-from manager.embedded.storage.registry import Registry
-from manager.embedded.storage.store import Store
-from manager.embedded.storage.target import Target
-from manager.embedded.webhooks import Webhooks
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.meta.attributes import RequestAttributes, User
+from copyhold.manager.apimachinery.meta.selectors import fields
+from copyhold.manager.apimachinery.meta.served import Served
+from copyhold.manager.apimachinery.meta.status import StatusError, bad_request, no_such_path, not_found
+from copyhold.manager.embedded.apiserver import body, paging, subresources
+from copyhold.manager.embedded.apiserver.admission import Admission
+from copyhold.manager.embedded.apiserver.discovery import AGGREGATED, DiscoveryDocuments, openapi_v2, version
+from copyhold.manager.embedded.apiserver.presenting import Presenter, accepted
+from copyhold.manager.embedded.apiserver.verbs import Done, Verbs
+from copyhold.manager.embedded.apiserver.watching import Watch
+from copyhold.manager.embedded.auth.authenticate import Authenticator
+from copyhold.manager.embedded.auth.impersonation import Impersonation
+from copyhold.manager.embedded.auth.rbac import RbacAuthorizer
+from copyhold.manager.embedded.auth.reviews import Reviews
+from copyhold.manager.embedded.meta.request import Reply, Request, Route, place
+from copyhold.manager.embedded.storage import target
+from copyhold.manager.embedded.storage.registry import Registry
+from copyhold.manager.embedded.storage.store import Store
+from copyhold.manager.embedded.storage.target import Target
+from copyhold.manager.embedded.webhooks import Webhooks
 
 TEXT = "text/plain; charset=utf-8"
 OPEN = ("/healthz", "/livez", "/readyz")

@@ -3,16 +3,16 @@
 from dataclasses import replace
 from typing import Any
 
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.apimachinery.kinds import namespaces
-from manager.apimachinery.meta.served import Served
-from manager.apimachinery.meta.status import Cause, ObjectName, bad_request, conflict, invalid
-from manager.embedded.apiserver.admission import CREATE, Attempt
-from manager.embedded.apiserver.body import JSON_PATCH, check_kind
-from manager.embedded.apiserver.verbs import Done, Verbs
-from manager.embedded.patch import jsonpatch
-from manager.embedded.storage.target import DeleteOptions, RequestOptions, Target
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.kinds import namespaces
+from copyhold.manager.apimachinery.meta.served import Served
+from copyhold.manager.apimachinery.meta.status import Cause, ObjectName, bad_request, conflict, invalid
+from copyhold.manager.embedded.apiserver.admission import CREATE, Attempt
+from copyhold.manager.embedded.apiserver.body import JSON_PATCH, check_kind
+from copyhold.manager.embedded.apiserver.verbs import Done, Verbs
+from copyhold.manager.embedded.patch import jsonpatch
+from copyhold.manager.embedded.storage.target import DeleteOptions, RequestOptions, Target
 
 _BUILTIN = (".spec.replicas", ".status.replicas", "")
 SCALE = Served("autoscaling", "v1", "Scale", "scales", namespaced=True)

@@ -3,7 +3,7 @@
 import ssl
 from datetime import UTC, datetime, timedelta
 
-from manager.transport.pki import Pair, authority, issue, serving
+from copyhold.manager.transport.pki import Pair, authority, issue, serving
 
 NAMES = ("localhost", "kubernetes", "kubernetes.default", "kubernetes.default.svc")
 ADDRESSES = ("127.0.0.1", "::1")

@@ -12,26 +12,34 @@ from typing import Any
 
 import orjson
 
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.apimachinery.crd import structural
-from manager.apimachinery.crd.notices import notices
-from manager.apimachinery.kinds import customs
-from manager.apimachinery.meta import convert
-from manager.apimachinery.meta.causes import printed
-from manager.apimachinery.meta.fields import FieldSet
-from manager.apimachinery.meta.served import Served
-from manager.apimachinery.meta.status import Cause, StatusError, already_exists, bad_request, conflict, invalid, not_found
-from manager.apimachinery.strategy import Strategy
-from manager.embedded.apiserver.admission import CREATE, DELETE, UPDATE, Admission, Attempt
-from manager.embedded.apiserver.body import STRATEGIC, check_kind, registered
-from manager.embedded.apiserver.changing import go_json, patched, with_metadata
-from manager.embedded.apiserver.presenting import in_version
-from manager.embedded.fieldmanager import managed
-from manager.embedded.fieldmanager.entries import keep_times
-from manager.embedded.meta.rounds import NAMES
-from manager.embedded.patch import jsonpatch
-from manager.embedded.storage.lifecycle import (
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.crd import structural
+from copyhold.manager.apimachinery.crd.notices import notices
+from copyhold.manager.apimachinery.kinds import customs
+from copyhold.manager.apimachinery.meta import convert
+from copyhold.manager.apimachinery.meta.causes import printed
+from copyhold.manager.apimachinery.meta.fields import FieldSet
+from copyhold.manager.apimachinery.meta.served import Served
+from copyhold.manager.apimachinery.meta.status import (
+    Cause,
+    StatusError,
+    already_exists,
+    bad_request,
+    conflict,
+    invalid,
+    not_found,
+)
+from copyhold.manager.apimachinery.strategy import Strategy
+from copyhold.manager.embedded.apiserver.admission import CREATE, DELETE, UPDATE, Admission, Attempt
+from copyhold.manager.embedded.apiserver.body import STRATEGIC, check_kind, registered
+from copyhold.manager.embedded.apiserver.changing import go_json, patched, with_metadata
+from copyhold.manager.embedded.apiserver.presenting import in_version
+from copyhold.manager.embedded.fieldmanager import managed
+from copyhold.manager.embedded.fieldmanager.entries import keep_times
+from copyhold.manager.embedded.meta.rounds import NAMES
+from copyhold.manager.embedded.patch import jsonpatch
+from copyhold.manager.embedded.storage.lifecycle import (
     CLEANUP,
     CRDS,
     aged,
@@ -50,8 +58,8 @@ from manager.embedded.storage.lifecycle import (
     same,
     uid_precondition,
 )
-from manager.embedded.storage.store import Store, Stored
-from manager.embedded.storage.target import IGNORE, STRICT, WARN, DeleteOptions, RequestOptions, Target
+from copyhold.manager.embedded.storage.store import Store, Stored
+from copyhold.manager.embedded.storage.target import IGNORE, STRICT, WARN, DeleteOptions, RequestOptions, Target
 
 SUFFIX = "bcdfghjklmnpqrstvwxz2456789"
 """The characters of generated names. There are no vowels, so they cannot form words."""

@@ -9,12 +9,12 @@ from dataclasses import dataclass, field
 
 import orjson
 
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.apimachinery.meta.selectors import FieldTerm, Test, everything, matches
-from manager.apimachinery.meta.status import StatusError
-from manager.embedded.apiserver.presenting import Presenter
-from manager.embedded.storage.store import ChangeType, Store, StoreChange, Stored
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.meta.selectors import FieldTerm, Test, everything, matches
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.embedded.apiserver.presenting import Presenter
+from copyhold.manager.embedded.storage.store import ChangeType, Store, StoreChange, Stored
 
 BEHIND = 20_000
 """A watch is ended if more changes than this are queued, because its client reads too slowly."""

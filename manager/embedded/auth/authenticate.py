@@ -4,9 +4,9 @@ import hashlib
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
-from manager.apimachinery.meta.attributes import AUTHENTICATED, User
-from manager.apimachinery.meta.status import unauthorized
-from manager.embedded.auth.tokens import AUDIENCE, BadToken, Tokens
+from copyhold.manager.apimachinery.meta.attributes import AUTHENTICATED, User
+from copyhold.manager.apimachinery.meta.status import unauthorized
+from copyhold.manager.embedded.auth.tokens import AUDIENCE, BadToken, Tokens
 
 
 class Authenticator:

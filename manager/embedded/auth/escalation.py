@@ -7,13 +7,13 @@ The verbs `escalate` (on the role) and `bind` (on the role that a binding refers
 from collections.abc import Iterable
 from dataclasses import replace
 
-from apis.meta import Manifest
-from manager.apimachinery.meta.attributes import MASTERS, RequestAttributes
-from manager.apimachinery.meta.causes import quote
-from manager.apimachinery.meta.status import ObjectName, StatusError, forbidden, not_found
-from manager.embedded.auth.rbac import GROUP, RbacAuthorizer
-from manager.embedded.auth.refusal import quoted_list
-from manager.embedded.auth.rule import ALL, RbacRule
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.meta.attributes import MASTERS, RequestAttributes
+from copyhold.manager.apimachinery.meta.causes import quote
+from copyhold.manager.apimachinery.meta.status import ObjectName, StatusError, forbidden, not_found
+from copyhold.manager.embedded.auth.rbac import GROUP, RbacAuthorizer
+from copyhold.manager.embedded.auth.refusal import quoted_list
+from copyhold.manager.embedded.auth.rule import ALL, RbacRule
 
 KINDS = frozenset({"roles", "clusterroles", "rolebindings", "clusterrolebindings"})
 EVERYTHING = (RbacRule((ALL,), (ALL,), (ALL,)), RbacRule((ALL,), urls=(ALL,)))

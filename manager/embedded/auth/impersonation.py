@@ -12,12 +12,12 @@ from dataclasses import replace
 from functools import lru_cache
 from urllib.parse import unquote
 
-from apis.values import value_class
-from manager.apimachinery.meta.attributes import ACCOUNT_PREFIX, AUTHENTICATED, MASTERS, RequestAttributes, User
-from manager.apimachinery.meta.causes import quote
-from manager.apimachinery.meta.status import StatusError, bad_request
-from manager.embedded.auth.rbac import RbacAuthorizer
-from manager.embedded.auth.refusal import refusal
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.meta.attributes import ACCOUNT_PREFIX, AUTHENTICATED, MASTERS, RequestAttributes, User
+from copyhold.manager.apimachinery.meta.causes import quote
+from copyhold.manager.apimachinery.meta.status import StatusError, bad_request
+from copyhold.manager.embedded.auth.rbac import RbacAuthorizer
+from copyhold.manager.embedded.auth.refusal import refusal
 
 Headers = Iterable[tuple[str, str]]
 """The headers of a request. Names are case-insensitive and can repeat."""

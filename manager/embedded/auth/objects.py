@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 from typing import Protocol
 
-from apis.meta import Manifest
-from manager.embedded.storage.store import StoreKey
+from copyhold.apis.meta import Manifest
+from copyhold.manager.embedded.storage.store import StoreKey
 
 
 class Objects(Protocol):

@@ -3,15 +3,15 @@
 from collections import OrderedDict
 from collections.abc import Iterator
 
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.apimachinery.meta.attributes import ACCOUNT_PREFIX, MASTERS, AuthDecision, RequestAttributes, User
-from manager.apimachinery.meta.causes import quote
-from manager.apimachinery.meta.status import StatusError
-from manager.embedded.auth.objects import Objects
-from manager.embedded.auth.refusal import refusal
-from manager.embedded.auth.rule import RbacRule
-from manager.embedded.storage.store import StoreKey
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.meta.attributes import ACCOUNT_PREFIX, MASTERS, AuthDecision, RequestAttributes, User
+from copyhold.manager.apimachinery.meta.causes import quote
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.embedded.auth.objects import Objects
+from copyhold.manager.embedded.auth.refusal import refusal
+from copyhold.manager.embedded.auth.rule import RbacRule
+from copyhold.manager.embedded.storage.store import StoreKey
 
 GROUP = "rbac.authorization.k8s.io"
 ROLES = f"roles.{GROUP}"

@@ -2,10 +2,10 @@
 
 from collections.abc import Iterable
 
-from apis.meta import Manifest
-from manager.apimachinery.meta.attributes import RequestAttributes
-from manager.apimachinery.meta.causes import quote
-from manager.apimachinery.meta.status import ObjectName, StatusError
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.meta.attributes import RequestAttributes
+from copyhold.manager.apimachinery.meta.causes import quote
+from copyhold.manager.apimachinery.meta.status import ObjectName, StatusError
 
 _MARKUP = str.maketrans({"&": "&amp;", "<": "&lt;", ">": "&gt;"})
 

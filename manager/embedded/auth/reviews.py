@@ -8,17 +8,17 @@ import json
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
 
-from apis.meta import Manifest, split_api_version
-from apis.values import value_class
-from manager.apimachinery.meta.attributes import RequestAttributes, User, user_info
-from manager.apimachinery.meta.causes import quote
-from manager.apimachinery.meta.status import Cause, ObjectName, bad_request, conflict, invalid, not_found
-from manager.embedded.auth.authenticate import Authenticator
-from manager.embedded.auth.objects import Objects
-from manager.embedded.auth.rbac import RbacAuthorizer
-from manager.embedded.auth.rule import RbacRule
-from manager.embedded.auth.tokens import AUDIENCE, BadToken, BoundObject, Tokens
-from manager.embedded.storage.store import StoreKey
+from copyhold.apis.meta import Manifest, split_api_version
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.meta.attributes import RequestAttributes, User, user_info
+from copyhold.manager.apimachinery.meta.causes import quote
+from copyhold.manager.apimachinery.meta.status import Cause, ObjectName, bad_request, conflict, invalid, not_found
+from copyhold.manager.embedded.auth.authenticate import Authenticator
+from copyhold.manager.embedded.auth.objects import Objects
+from copyhold.manager.embedded.auth.rbac import RbacAuthorizer
+from copyhold.manager.embedded.auth.rule import RbacRule
+from copyhold.manager.embedded.auth.tokens import AUDIENCE, BadToken, BoundObject, Tokens
+from copyhold.manager.embedded.storage.store import StoreKey
 
 ACCESS = "authorization.k8s.io"
 IDENTITY = "authentication.k8s.io"

@@ -6,10 +6,10 @@ Source: https://kubernetes.io/docs/reference/access-authn-authz/rbac/ and the be
 from collections.abc import Iterator
 from itertools import product
 
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.apimachinery.meta.attributes import RequestAttributes
-from manager.embedded.auth.refusal import quoted_list
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.meta.attributes import RequestAttributes
+from copyhold.manager.embedded.auth.refusal import quoted_list
 
 ALL = "*"
 

@@ -15,12 +15,12 @@ from typing import Any
 
 import orjson
 
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.apimachinery.meta.attributes import ACCOUNT_PREFIX, AUTHENTICATED, User
-from manager.embedded.auth.objects import Objects
-from manager.embedded.auth.refusal import quoted_list
-from manager.embedded.storage.store import StoreKey
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.meta.attributes import ACCOUNT_PREFIX, AUTHENTICATED, User
+from copyhold.manager.embedded.auth.objects import Objects
+from copyhold.manager.embedded.auth.refusal import quoted_list
+from copyhold.manager.embedded.storage.store import StoreKey
 
 ISSUER = "https://kubernetes.default.svc"
 AUDIENCE = ISSUER

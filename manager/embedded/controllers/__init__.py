@@ -3,6 +3,6 @@
 There are no workload controllers: a Deployment creates nothing, and no Pod runs.
 """
 
-from manager.embedded.controllers.controllers import Controllers
+from copyhold.manager.embedded.controllers.controllers import Controllers
 
 __all__ = ["Controllers"]

@@ -3,12 +3,12 @@
 from collections.abc import Iterable
 from dataclasses import replace
 
-from apis.meta import Manifest
-from manager.apimachinery.meta.label_selector import selects
-from manager.embedded.apiserver.server import ApiServer
-from manager.embedded.controllers.work import acting
-from manager.embedded.storage.store import StoreChange, StoreKey
-from manager.embedded.storage.target import Target
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.meta.label_selector import selects
+from copyhold.manager.embedded.apiserver.server import ApiServer
+from copyhold.manager.embedded.controllers.work import acting
+from copyhold.manager.embedded.storage.store import StoreChange, StoreKey
+from copyhold.manager.embedded.storage.target import Target
 
 GROUP = "rbac.authorization.k8s.io"
 ROLES = f"clusterroles.{GROUP}"

@@ -7,15 +7,15 @@ Sources: https://kubernetes.io/docs/concepts/architecture/garbage-collection/ an
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from apis.meta import Manifest
-from manager.apimachinery.meta.served import Served
-from manager.apimachinery.meta.status import StatusError
-from manager.embedded.apiserver.server import ApiServer
-from manager.embedded.controllers.work import acting, deleting
-from manager.embedded.storage.lifecycle import FOREGROUND_DELETION, ORPHANING, stamp
-from manager.embedded.storage.registry import place_of
-from manager.embedded.storage.store import ChangeType, StoreChange, StoreKey
-from manager.embedded.storage.target import BACKGROUND, FOREGROUND, ORPHAN, Target
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.meta.served import Served
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.embedded.apiserver.server import ApiServer
+from copyhold.manager.embedded.controllers.work import acting, deleting
+from copyhold.manager.embedded.storage.lifecycle import FOREGROUND_DELETION, ORPHANING, stamp
+from copyhold.manager.embedded.storage.registry import place_of
+from copyhold.manager.embedded.storage.store import ChangeType, StoreChange, StoreKey
+from copyhold.manager.embedded.storage.target import BACKGROUND, FOREGROUND, ORPHAN, Target
 
 NAME = "generic-garbage-collector"
 ABSENT_NAMESPACE = "OwnerRefInvalidNamespace"

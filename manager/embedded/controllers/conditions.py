@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from apis.meta import Manifest
+from copyhold.apis.meta import Manifest
 
 
 def with_condition(

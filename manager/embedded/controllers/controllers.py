@@ -2,15 +2,15 @@
 
 import asyncio
 
-from manager.apimachinery.meta.status import StatusError
-from manager.embedded.apiserver.server import ApiServer
-from manager.embedded.controllers.aggregation import Aggregation
-from manager.embedded.controllers.collector import Collector
-from manager.embedded.controllers.definitions import CrdController
-from manager.embedded.controllers.namespaces import Namespaces
-from manager.embedded.controllers.slices import Slices
-from manager.embedded.controllers.work import ControlLoop
-from manager.embedded.storage.store import ChangeType, StoreChange, StoreKey
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.embedded.apiserver.server import ApiServer
+from copyhold.manager.embedded.controllers.aggregation import Aggregation
+from copyhold.manager.embedded.controllers.collector import Collector
+from copyhold.manager.embedded.controllers.definitions import CrdController
+from copyhold.manager.embedded.controllers.namespaces import Namespaces
+from copyhold.manager.embedded.controllers.slices import Slices
+from copyhold.manager.embedded.controllers.work import ControlLoop
+from copyhold.manager.embedded.storage.store import ChangeType, StoreChange, StoreKey
 
 AT_ONCE = 50
 """The number of work items to process before yielding to waiting requests."""

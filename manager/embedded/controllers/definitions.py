@@ -2,15 +2,15 @@
 
 from collections.abc import Callable, Iterable
 
-from apis.meta import Manifest
-from manager.apimachinery.crd import definitions
-from manager.apimachinery.meta.attributes import MASTERS, User
-from manager.apimachinery.meta.status import StatusError
-from manager.embedded.apiserver.server import ApiServer
-from manager.embedded.controllers.conditions import holds, with_condition
-from manager.embedded.storage.lifecycle import is_ending, stamp
-from manager.embedded.storage.store import StoreChange, StoreKey
-from manager.embedded.storage.target import DeleteOptions, RequestOptions, Target
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.crd import definitions
+from copyhold.manager.apimachinery.meta.attributes import MASTERS, User
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.embedded.apiserver.server import ApiServer
+from copyhold.manager.embedded.controllers.conditions import holds, with_condition
+from copyhold.manager.embedded.storage.lifecycle import is_ending, stamp
+from copyhold.manager.embedded.storage.store import StoreChange, StoreKey
+from copyhold.manager.embedded.storage.target import DeleteOptions, RequestOptions, Target
 
 GROUP = "apiextensions.k8s.io"
 CRDS = f"customresourcedefinitions.{GROUP}"

@@ -3,16 +3,16 @@
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
-from apis.meta import Manifest
-from manager.apimachinery.meta.served import Served
-from manager.apimachinery.meta.status import StatusError
-from manager.embedded.apiserver.server import ApiServer
-from manager.embedded.controllers.conditions import with_condition
-from manager.embedded.controllers.work import acting, deleting
-from manager.embedded.storage.lifecycle import stamp
-from manager.embedded.storage.registry import place_of
-from manager.embedded.storage.store import ChangeType, StoreChange, StoreKey
-from manager.embedded.storage.target import Target
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.meta.served import Served
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.embedded.apiserver.server import ApiServer
+from copyhold.manager.embedded.controllers.conditions import with_condition
+from copyhold.manager.embedded.controllers.work import acting, deleting
+from copyhold.manager.embedded.storage.lifecycle import stamp
+from copyhold.manager.embedded.storage.registry import place_of
+from copyhold.manager.embedded.storage.store import ChangeType, StoreChange, StoreKey
+from copyhold.manager.embedded.storage.target import Target
 
 NAMESPACES = "namespaces"
 FINALIZER = "kubernetes"

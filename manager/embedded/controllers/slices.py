@@ -2,12 +2,12 @@
 
 from collections.abc import Iterable
 
-from apis.meta import Manifest
-from manager.apimachinery.meta.served import Served
-from manager.embedded.apiserver.server import ApiServer
-from manager.embedded.controllers.work import acting
-from manager.embedded.storage.store import StoreChange, StoreKey
-from manager.embedded.storage.target import Target
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.meta.served import Served
+from copyhold.manager.embedded.apiserver.server import ApiServer
+from copyhold.manager.embedded.controllers.work import acting
+from copyhold.manager.embedded.storage.store import StoreChange, StoreKey
+from copyhold.manager.embedded.storage.target import Target
 
 SERVICES, GROUP = "services", "discovery.k8s.io"
 SLICES = f"endpointslices.{GROUP}"

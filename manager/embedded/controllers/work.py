@@ -3,9 +3,9 @@
 from collections.abc import Iterable
 from typing import Protocol
 
-from manager.apimachinery.meta.attributes import AUTHENTICATED, User
-from manager.embedded.storage.store import StoreChange, StoreKey
-from manager.embedded.storage.target import DeleteOptions, RequestOptions
+from copyhold.manager.apimachinery.meta.attributes import AUTHENTICATED, User
+from copyhold.manager.embedded.storage.store import StoreChange, StoreKey
+from copyhold.manager.embedded.storage.target import DeleteOptions, RequestOptions
 
 ACCOUNTS = "system:serviceaccounts"
 SYSTEM = "kube-system"

@@ -2,9 +2,9 @@
 
 from typing import Any, NamedTuple
 
-from manager.apimachinery.meta.fields import HERE, LEAF, Tree, union
-from manager.apimachinery.meta.schema import ListType
-from manager.embedded.fieldmanager.typed import ABSENT, DEDUCED, MergeType, grouped, part_of, same
+from copyhold.manager.apimachinery.meta.fields import HERE, LEAF, Tree, union
+from copyhold.manager.apimachinery.meta.schema import ListType
+from copyhold.manager.embedded.fieldmanager.typed import ABSENT, DEDUCED, MergeType, grouped, part_of, same
 
 
 class Difference(NamedTuple):

@@ -3,9 +3,9 @@
 from collections.abc import Callable
 from typing import Any
 
-from manager.apimachinery.meta.fields import HERE, LEAF, FieldSet, Tree
-from manager.apimachinery.meta.schema import ListType
-from manager.embedded.fieldmanager.typed import ABSENT, DEDUCED, MergeType, element_of, grouped, part_of
+from copyhold.manager.apimachinery.meta.fields import HERE, LEAF, FieldSet, Tree
+from copyhold.manager.apimachinery.meta.schema import ListType
+from copyhold.manager.embedded.fieldmanager.typed import ABSENT, DEDUCED, MergeType, element_of, grouped, part_of
 
 
 def field_set(value: Any, of: MergeType) -> Tree:

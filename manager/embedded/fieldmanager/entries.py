@@ -7,10 +7,10 @@ from typing import Any
 
 import orjson
 
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.apimachinery.meta.fields import FieldSet
-from manager.embedded.fieldmanager.typed import same
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.meta.fields import FieldSet
+from copyhold.manager.embedded.fieldmanager.typed import same
 
 APPLY, UPDATE = "Apply", "Update"
 

@@ -3,10 +3,10 @@
 from collections.abc import Iterator
 from typing import Any
 
-from manager.apimachinery.meta.causes import printed
-from manager.apimachinery.meta.fields import quoted, readable
-from manager.apimachinery.meta.schema import ListType
-from manager.embedded.fieldmanager.typed import BOOLEAN, NUMERIC, STRING, UNTYPED, MergeType, NoKey, element_of, part_of
+from copyhold.manager.apimachinery.meta.causes import printed
+from copyhold.manager.apimachinery.meta.fields import quoted, readable
+from copyhold.manager.apimachinery.meta.schema import ListType
+from copyhold.manager.embedded.fieldmanager.typed import BOOLEAN, NUMERIC, STRING, UNTYPED, MergeType, NoKey, element_of, part_of
 
 
 def fits(value: Any, of: MergeType, *, duplicates: bool) -> bool:

@@ -2,13 +2,13 @@
 
 import orjson
 
-from apis.meta import Manifest
-from manager.apimachinery.meta.fields import Tree, difference, json_text
-from manager.embedded.fieldmanager.comparison import compare
-from manager.embedded.fieldmanager.coverage import field_set
-from manager.embedded.fieldmanager.entries import metadata_of
-from manager.embedded.fieldmanager.fitting import validate
-from manager.embedded.fieldmanager.typed import MergeType
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.meta.fields import Tree, difference, json_text
+from copyhold.manager.embedded.fieldmanager.comparison import compare
+from copyhold.manager.embedded.fieldmanager.coverage import field_set
+from copyhold.manager.embedded.fieldmanager.entries import metadata_of
+from copyhold.manager.embedded.fieldmanager.fitting import validate
+from copyhold.manager.embedded.fieldmanager.typed import MergeType
 
 LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 MAX_ANNOTATIONS = 256 * 1024  # the maximum total size in bytes of all annotation keys and values

@@ -21,16 +21,16 @@ from datetime import datetime
 from functools import cache
 from typing import Any
 
-from apis.meta import Manifest, split_api_version
-from apis.values import value_class
-from manager.apimachinery.kinds.codec import codec
-from manager.apimachinery.kinds.types import facts
-from manager.apimachinery.meta.fields import FieldSet, Tree, difference, intersection, paths, union, within, without
-from manager.apimachinery.meta.schema import Schema
-from manager.apimachinery.meta.status import Cause, StatusError, bad_request
-from manager.embedded.fieldmanager.comparison import SAME, Difference, compare
-from manager.embedded.fieldmanager.coverage import field_set, named, reconcile, remove
-from manager.embedded.fieldmanager.entries import (
+from copyhold.apis.meta import Manifest, split_api_version
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.kinds.codec import codec
+from copyhold.manager.apimachinery.kinds.types import facts
+from copyhold.manager.apimachinery.meta.fields import FieldSet, Tree, difference, intersection, paths, union, within, without
+from copyhold.manager.apimachinery.meta.schema import Schema
+from copyhold.manager.apimachinery.meta.status import Cause, StatusError, bad_request
+from copyhold.manager.embedded.fieldmanager.comparison import SAME, Difference, compare
+from copyhold.manager.embedded.fieldmanager.coverage import field_set, named, reconcile, remove
+from copyhold.manager.embedded.fieldmanager.entries import (
     APPLY,
     UPDATE,
     BadEntry,
@@ -45,10 +45,10 @@ from manager.embedded.fieldmanager.entries import (
     stamp,
     with_entries,
 )
-from manager.embedded.fieldmanager.fitting import fits, validate
-from manager.embedded.fieldmanager.lastapplied import applied_before, kept_up
-from manager.embedded.fieldmanager.merging import merge
-from manager.embedded.fieldmanager.typed import MergeType, same, type_of
+from copyhold.manager.embedded.fieldmanager.fitting import fits, validate
+from copyhold.manager.embedded.fieldmanager.lastapplied import applied_before, kept_up
+from copyhold.manager.embedded.fieldmanager.merging import merge
+from copyhold.manager.embedded.fieldmanager.typed import MergeType, same, type_of
 
 __all__ = ["NOTHING", "apply", "keep_times", "manager_of", "update"]
 

@@ -2,8 +2,8 @@
 
 from typing import Any
 
-from manager.apimachinery.meta.schema import ListType
-from manager.embedded.fieldmanager.typed import ABSENT, MergeType, booleans_agree, element_of, part_of
+from copyhold.manager.apimachinery.meta.schema import ListType
+from copyhold.manager.embedded.fieldmanager.typed import ABSENT, MergeType, booleans_agree, element_of, part_of
 
 
 def merge(live: Any, config: Any, of: MergeType) -> Any:

@@ -7,8 +7,8 @@ Values are plain JSON and are never modified. The result of a merge shares the u
 from functools import lru_cache
 from typing import Any, Final
 
-from manager.apimachinery.meta.fields import key_element, quoted, scalar_text, value_element
-from manager.apimachinery.meta.schema import ListType, Schema
+from copyhold.manager.apimachinery.meta.fields import key_element, quoted, scalar_text, value_element
+from copyhold.manager.apimachinery.meta.schema import ListType, Schema
 
 
 class Absent:

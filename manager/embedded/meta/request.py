@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from urllib.parse import parse_qs
 
-from apis.values import value_class
+from copyhold.apis.values import value_class
 
 Headers = Sequence[tuple[str, str]]
 """The header names and values, as they were received."""

@@ -5,11 +5,11 @@ from collections.abc import Callable
 from copy import deepcopy
 from typing import Any
 
-from apis.meta import Manifest
-from manager.apimachinery.crd.correlation import same
-from manager.apimachinery.meta import causes
-from manager.apimachinery.meta.status import ObjectName, StatusError, bad_request, invalid, too_large
-from manager.embedded.patch.strategic import strategic_merge_patch
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.crd.correlation import same
+from copyhold.manager.apimachinery.meta import causes
+from copyhold.manager.apimachinery.meta.status import ObjectName, StatusError, bad_request, invalid, too_large
+from copyhold.manager.embedded.patch.strategic import strategic_merge_patch
 
 __all__ = ["json_patch", "merge_patch", "strategic_merge_patch", "undecodable"]
 

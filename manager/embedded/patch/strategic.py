@@ -8,10 +8,10 @@ from copy import deepcopy
 from functools import cmp_to_key
 from typing import Any
 
-from apis.meta import Manifest
-from manager.apimachinery.meta.causes import printed
-from manager.apimachinery.meta.schema import ANYTHING, Schema
-from manager.apimachinery.meta.status import StatusError, bad_request
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.meta.causes import printed
+from copyhold.manager.apimachinery.meta.schema import ANYTHING, Schema
+from copyhold.manager.apimachinery.meta.status import StatusError, bad_request
 
 DIRECTIVE = "$patch"
 RETAIN_KEYS = "$retainKeys"

@@ -3,7 +3,7 @@
 Source: https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/ and the behaviour of the real server.
 """
 
-from manager.apimachinery.policies.request import AdmissionRequest
-from manager.embedded.policies.policies import Policies
+from copyhold.manager.apimachinery.policies.request import AdmissionRequest
+from copyhold.manager.embedded.policies.policies import Policies
 
 __all__ = ["AdmissionRequest", "Policies"]

@@ -2,14 +2,14 @@
 
 from collections.abc import Callable
 
-from apis.meta import Manifest, split_api_version
-from apis.values import value_class
-from manager.apimachinery.meta.served import Served
-from manager.apimachinery.policies.matching import labels, selector
-from manager.apimachinery.policies.request import VersionedKind
-from manager.embedded.auth.objects import Objects
-from manager.embedded.storage.registry import place_of
-from manager.embedded.storage.store import StoreKey
+from copyhold.apis.meta import Manifest, split_api_version
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.meta.served import Served
+from copyhold.manager.apimachinery.policies.matching import labels, selector
+from copyhold.manager.apimachinery.policies.request import VersionedKind
+from copyhold.manager.embedded.auth.objects import Objects
+from copyhold.manager.embedded.storage.registry import place_of
+from copyhold.manager.embedded.storage.store import StoreKey
 
 Kinds = Callable[[str, str, str], Served | None]
 """Looks up a served kind by group, version and kind."""

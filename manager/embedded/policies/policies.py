@@ -2,17 +2,17 @@
 
 from collections.abc import Iterator
 
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.apimachinery.meta.status import Cause, ObjectName, StatusError, forbidden, not_found
-from manager.apimachinery.policies.matching import Constraints, Labels, Matched, NamespaceLabels, labels
-from manager.apimachinery.policies.policy import CODES, UNPROCESSABLE, CompiledPolicy, Denial, Subject, compile_policy
-from manager.apimachinery.policies.request import AdmissionRequest
-from manager.apimachinery.policies.variables import questions, values
-from manager.embedded.auth.objects import Objects
-from manager.embedded.auth.rbac import RbacAuthorizer
-from manager.embedded.policies.params import Kinds, Misconfigured, Params
-from manager.embedded.storage.store import StoreKey
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.meta.status import Cause, ObjectName, StatusError, forbidden, not_found
+from copyhold.manager.apimachinery.policies.matching import Constraints, Labels, Matched, NamespaceLabels, labels
+from copyhold.manager.apimachinery.policies.policy import CODES, UNPROCESSABLE, CompiledPolicy, Denial, Subject, compile_policy
+from copyhold.manager.apimachinery.policies.request import AdmissionRequest
+from copyhold.manager.apimachinery.policies.variables import questions, values
+from copyhold.manager.embedded.auth.objects import Objects
+from copyhold.manager.embedded.auth.rbac import RbacAuthorizer
+from copyhold.manager.embedded.policies.params import Kinds, Misconfigured, Params
+from copyhold.manager.embedded.storage.store import StoreKey
 
 GROUP = "admissionregistration.k8s.io"
 POLICIES = f"validatingadmissionpolicies.{GROUP}"

@@ -13,7 +13,7 @@ from contextlib import closing
 from pathlib import Path
 from typing import IO
 
-from manager.embedded.storage.store import ChangeType, Store, StoreChange, StoreKey
+from copyhold.manager.embedded.storage.store import ChangeType, Store, StoreChange, StoreKey
 
 FILE = "cluster.db"
 

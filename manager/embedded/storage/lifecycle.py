@@ -5,9 +5,9 @@ from datetime import datetime
 
 import orjson
 
-from apis.meta import Manifest
-from manager.apimachinery.meta.status import ObjectName, bad_request, conflict
-from manager.embedded.storage.target import BACKGROUND, FOREGROUND, ORPHAN, DeleteOptions, Target
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.meta.status import ObjectName, bad_request, conflict
+from copyhold.manager.embedded.storage.target import BACKGROUND, FOREGROUND, ORPHAN, DeleteOptions, Target
 
 ORPHANING, FOREGROUND_DELETION = "orphan", "foregroundDeletion"
 """The finalizers that tell the garbage collector how to handle the dependents."""

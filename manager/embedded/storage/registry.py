@@ -3,8 +3,8 @@
 import re
 from collections.abc import Iterable, Iterator, Sequence
 
-from manager.apimachinery.meta.convert import STORED
-from manager.apimachinery.meta.served import Served
+from copyhold.manager.apimachinery.meta.convert import STORED
+from copyhold.manager.apimachinery.meta.served import Served
 
 
 class Registry:

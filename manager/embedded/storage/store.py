@@ -17,8 +17,8 @@ from typing import NamedTuple
 
 import orjson
 
-from apis.meta import Manifest
-from manager.apimachinery.meta.status import expired
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.meta.status import expired
 
 WINDOW = 10_000
 """The number of changes to keep for watches and paginated lists."""

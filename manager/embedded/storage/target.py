@@ -3,14 +3,14 @@
 from collections.abc import Sequence
 from dataclasses import field, replace
 
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.apimachinery.meta.attributes import User
-from manager.apimachinery.meta.served import Served
-from manager.apimachinery.meta.status import Cause, ObjectName, StatusError, bad_request, invalid
-from manager.embedded.meta.request import Request
-from manager.embedded.storage.registry import place_of
-from manager.embedded.storage.store import StoreKey
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.meta.attributes import User
+from copyhold.manager.apimachinery.meta.served import Served
+from copyhold.manager.apimachinery.meta.status import Cause, ObjectName, StatusError, bad_request, invalid
+from copyhold.manager.embedded.meta.request import Request
+from copyhold.manager.embedded.storage.registry import place_of
+from copyhold.manager.embedded.storage.store import StoreKey
 
 
 @value_class

@@ -8,7 +8,7 @@ updates, but not for deletes or `scale`. Validating webhooks are called in paral
 Source: https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/
 """
 
-from manager.embedded.webhooks.asking import answered, ask
-from manager.embedded.webhooks.webhooks import Unanswered, Webhooks
+from copyhold.manager.embedded.webhooks.asking import answered, ask
+from copyhold.manager.embedded.webhooks.webhooks import Unanswered, Webhooks
 
 __all__ = ["Unanswered", "Webhooks", "answered", "ask"]

@@ -6,15 +6,15 @@ import uuid
 from collections.abc import Awaitable, Callable
 from urllib.parse import urlsplit
 
-from apis.problems import Problem
-from manager.apimachinery.meta.causes import quote
-from manager.apimachinery.meta.status import StatusError
-from manager.embedded.meta.rounds import NAMES
-from manager.embedded.webhooks.hook import Hook
-from manager.embedded.webhooks.review import CallResult, WebhookCall, read
-from manager.embedded.webhooks.webhooks import OUTCOMES, Unanswered
-from manager.transport.client import Client
-from manager.transport.endpoint import Endpoint
+from copyhold.apis.problems import Problem
+from copyhold.manager.apimachinery.meta.causes import quote
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.embedded.meta.rounds import NAMES
+from copyhold.manager.embedded.webhooks.hook import Hook
+from copyhold.manager.embedded.webhooks.review import CallResult, WebhookCall, read
+from copyhold.manager.embedded.webhooks.webhooks import OUTCOMES, Unanswered
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.endpoint import Endpoint
 
 ROUNDS = 20
 """How many times a request can be handled. Each round of webhook calls takes one."""

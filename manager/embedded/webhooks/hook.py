@@ -4,14 +4,14 @@ from base64 import b64decode
 from collections.abc import Mapping
 from typing import Any
 
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.apimachinery.policies.expression import CelExpression, compiled
-from manager.apimachinery.policies.matching import Constraints, Matched, NamespaceLabels
-from manager.apimachinery.policies.policy import holds
-from manager.apimachinery.policies.request import AdmissionRequest
-from manager.apimachinery.policies.variables import declared
-from policy.cel.types import BOOL
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.policies.expression import CelExpression, compiled
+from copyhold.manager.apimachinery.policies.matching import Constraints, Matched, NamespaceLabels
+from copyhold.manager.apimachinery.policies.policy import holds
+from copyhold.manager.apimachinery.policies.request import AdmissionRequest
+from copyhold.manager.apimachinery.policies.variables import declared
+from copyhold.policy.cel.types import BOOL
 
 TIMEOUT = 10
 

@@ -7,15 +7,15 @@ from typing import Any
 
 import orjson
 
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.apimachinery.meta.causes import quote
-from manager.apimachinery.meta.status import Cause, ObjectName, StatusError
-from manager.apimachinery.policies.matching import Matched
-from manager.apimachinery.policies.request import AdmissionRequest
-from manager.apimachinery.policies.variables import in_version
-from manager.embedded.patch import jsonpatch
-from manager.embedded.webhooks.hook import Hook
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.apimachinery.meta.causes import quote
+from copyhold.manager.apimachinery.meta.status import Cause, ObjectName, StatusError
+from copyhold.manager.apimachinery.policies.matching import Matched
+from copyhold.manager.apimachinery.policies.request import AdmissionRequest
+from copyhold.manager.apimachinery.policies.variables import in_version
+from copyhold.manager.embedded.patch import jsonpatch
+from copyhold.manager.embedded.webhooks.hook import Hook
 
 API_VERSION = "admission.k8s.io/v1"
 KIND = "AdmissionReview"

@@ -4,19 +4,19 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import replace
 
-from apis.meta import Manifest
-from manager.apimachinery.meta.causes import quote
-from manager.apimachinery.meta.status import ObjectName, bad_request, forbidden, not_found
-from manager.apimachinery.policies.expression import NoResult
-from manager.apimachinery.policies.matching import Labels, labels
-from manager.apimachinery.policies.request import AdmissionRequest
-from manager.apimachinery.policies.variables import questions, values
-from manager.embedded.auth.objects import Objects
-from manager.embedded.auth.rbac import RbacAuthorizer
-from manager.embedded.policies import policies
-from manager.embedded.storage.store import StoreKey
-from manager.embedded.webhooks.hook import Hook
-from manager.embedded.webhooks.review import CallResult, WebhookCall, call, changed, judge
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.meta.causes import quote
+from copyhold.manager.apimachinery.meta.status import ObjectName, bad_request, forbidden, not_found
+from copyhold.manager.apimachinery.policies.expression import NoResult
+from copyhold.manager.apimachinery.policies.matching import Labels, labels
+from copyhold.manager.apimachinery.policies.request import AdmissionRequest
+from copyhold.manager.apimachinery.policies.variables import questions, values
+from copyhold.manager.embedded.auth.objects import Objects
+from copyhold.manager.embedded.auth.rbac import RbacAuthorizer
+from copyhold.manager.embedded.policies import policies
+from copyhold.manager.embedded.storage.store import StoreKey
+from copyhold.manager.embedded.webhooks.hook import Hook
+from copyhold.manager.embedded.webhooks.review import CallResult, WebhookCall, call, changed, judge
 
 CONFIGURATIONS = "validatingwebhookconfigurations.admissionregistration.k8s.io"
 MUTATING = "mutatingwebhookconfigurations.admissionregistration.k8s.io"

@@ -6,9 +6,9 @@ from dataclasses import field, replace
 from pathlib import Path
 from typing import Any
 
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.values import value_class
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
 
 _TYPES = {str: "a string", bool: "true or false", list: "a list", dict: "a mapping"}
 

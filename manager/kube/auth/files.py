@@ -8,11 +8,11 @@ from typing import Any, NamedTuple
 
 import yaml
 
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.kube.auth.entry import Entry
-from policy.kube.yaml_scalars import scalar
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.auth.entry import Entry
+from copyhold.policy.kube.yaml_scalars import scalar
 
 _CONTENT = re.compile(r"\n|^\s*\{|apiVersion:|[A-Za-z0-9+/=]{200}")
 """Matches the content of a kubeconfig, also in base64. In CI systems, users often set the content instead of the path."""

@@ -8,11 +8,11 @@ from functools import partial
 from typing import Any
 from urllib.parse import quote_plus, urlencode, urljoin
 
-from apis.problems import Problem, Unavailable
-from manager.kube.auth.entry import Entry
-from manager.transport.endpoint import Response
-from manager.transport.proxy import Url, basic, from_environment, is_loopback, parse_url
-from manager.transport.tls import client_context
+from copyhold.apis.problems import Problem, Unavailable
+from copyhold.manager.kube.auth.entry import Entry
+from copyhold.manager.transport.endpoint import Response
+from copyhold.manager.transport.proxy import Url, basic, from_environment, is_loopback, parse_url
+from copyhold.manager.transport.tls import client_context
 
 AUTHORITY = "idp-certificate-authority"
 ISSUER = "idp-issuer-url"
@@ -96,7 +96,7 @@ class Issuer:
         return url
 
     async def _once(self, url: Url, headers: Mapping[str, str], body: bytes | None) -> Response:
-        from manager.transport.fetch import Untrusted, fetch  # aiohttp would slow down the start of every command
+        from copyhold.manager.transport.fetch import Untrusted, fetch  # aiohttp would slow down the start of every command
 
         try:
             return await fetch(url, self._tls, from_environment(url, os.environ), headers, body)

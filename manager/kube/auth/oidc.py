@@ -7,9 +7,9 @@ import json
 import time
 from typing import Any, BinaryIO, cast
 
-from manager.common.yaml_writer import to_yaml
-from manager.kube.auth import files, issuer
-from manager.kube.auth.entry import Entry
+from copyhold.manager.common.yaml_writer import to_yaml
+from copyhold.manager.kube.auth import files, issuer
+from copyhold.manager.kube.auth.entry import Entry
 
 MARGIN = 10.0
 """Seconds before its expiry at which an ID token is refreshed."""

@@ -11,10 +11,10 @@ import shutil
 from datetime import datetime
 from typing import Any
 
-from apis.problems import Invalid, Unavailable
-from manager.common import processes
-from manager.kube.auth.entry import Entry
-from manager.kube.auth.files import parse
+from copyhold.apis.problems import Invalid, Unavailable
+from copyhold.manager.common import processes
+from copyhold.manager.kube.auth.entry import Entry
+from copyhold.manager.kube.auth.files import parse
 
 EXEC_TIMEOUT = 120.0
 """Seconds that a plugin may take. It may wait for a login in the browser."""

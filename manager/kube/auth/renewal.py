@@ -11,10 +11,10 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from apis.problems import Invalid, Problem, Unavailable
-from apis.reasons import Reason
-from manager.kube.auth.resolve import resolve
-from manager.transport.tls import client_context, present, trust
+from copyhold.apis.problems import Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.auth.resolve import resolve
+from copyhold.manager.transport.tls import client_context, present, trust
 
 REREAD = 60.0
 """Seconds after which a token file, a client certificate or a CA is read again."""

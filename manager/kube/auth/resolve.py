@@ -5,13 +5,13 @@ import re
 import traceback
 from typing import Any
 
-from apis.problems import Invalid, Problem
-from apis.reasons import Reason
-from manager.kube.auth import oidc, plugin
-from manager.kube.auth.entry import Entry
-from manager.kube.auth.files import Selection, select
-from manager.transport.proxy import basic, parse_proxy, parse_url
-from manager.transport.tls import client_context, present
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.auth import oidc, plugin
+from copyhold.manager.kube.auth.entry import Entry
+from copyhold.manager.kube.auth.files import Selection, select
+from copyhold.manager.transport.proxy import basic, parse_proxy, parse_url
+from copyhold.manager.transport.tls import client_context, present
 
 SERVER_NAME = re.compile(r"[\w:-]{1,63}(\.[\w-]{1,63})*\.?", re.ASCII)
 

@@ -4,42 +4,42 @@ from dataclasses import replace
 from datetime import datetime
 from functools import partial
 
-from apis.copyhold.permitstatus import Phase
-from apis.intent import Gate, Intent
-from apis.kind import Parent
-from apis.meta import Key, Manifest, Ref
-from apis.problems import Blocked, Invalid, Problem
-from apis.reasons import Reason
-from apis.record import Record
-from apis.values import value_class
-from manager.kube.resources import NAMESPACES
-from manager.permits.controller.binding_timers import finish_timers, set_timers
-from manager.permits.controller.context import Permits
-from manager.permits.controller.timers import apply_with_timers
-from manager.permits.requester import request_refusal
-from manager.permits.snapshot import secrets
-from manager.permits.snapshot.build import Prepared, recheck_snapshot
-from manager.permits.snapshot.compare import describe_growth
-from manager.permits.snapshot.layout import with_targets
-from manager.permits.validation.template import GLOBAL, read_template, selects
-from manager.reconcile.applying.apply import ApplyHooks, Save, apply_plan, plan_targets, throttle_repairs
-from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.state import WHOLE, ParentState
-from manager.reconcile.storage.inventory import without_inventory
-from policy.kube.timestamps import parse_time
-from policy.permits.approval.approvals import recheck
-from policy.permits.approval.terms import objection, start_objection
-from policy.permits.errors import Refused
-from policy.permits.exceptions.preview import without_creates
-from policy.permits.exceptions.recognition import overrides_of
-from policy.permits.phases import manager_steps
-from policy.permits.phases.conditions import READY_BY_PHASE, with_ready
-from policy.permits.phases.snapshot import Snapshot
-from policy.permits.phases.transition import Transition
-from policy.permits.reasons import APPLY_FAILED, APPROVAL_INVALID, REQUESTER_NOT_PERMITTED, TransitionReason
-from policy.permits.revocation.fail_safe import timers_of
-from policy.permits.revocation.remains import continuing
-from policy.plan.order import Plan
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.intent import Gate, Intent
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.problems import Blocked, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.resources import NAMESPACES
+from copyhold.manager.permits.controller.binding_timers import finish_timers, set_timers
+from copyhold.manager.permits.controller.context import Permits
+from copyhold.manager.permits.controller.timers import apply_with_timers
+from copyhold.manager.permits.requester import request_refusal
+from copyhold.manager.permits.snapshot import secrets
+from copyhold.manager.permits.snapshot.build import Prepared, recheck_snapshot
+from copyhold.manager.permits.snapshot.compare import describe_growth
+from copyhold.manager.permits.snapshot.layout import with_targets
+from copyhold.manager.permits.validation.template import GLOBAL, read_template, selects
+from copyhold.manager.reconcile.applying.apply import ApplyHooks, Save, apply_plan, plan_targets, throttle_repairs
+from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.state import WHOLE, ParentState
+from copyhold.manager.reconcile.storage.inventory import without_inventory
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.permits.approval.approvals import recheck
+from copyhold.policy.permits.approval.terms import objection, start_objection
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.exceptions.preview import without_creates
+from copyhold.policy.permits.exceptions.recognition import overrides_of
+from copyhold.policy.permits.phases import manager_steps
+from copyhold.policy.permits.phases.conditions import READY_BY_PHASE, with_ready
+from copyhold.policy.permits.phases.snapshot import Snapshot
+from copyhold.policy.permits.phases.transition import Transition
+from copyhold.policy.permits.reasons import APPLY_FAILED, APPROVAL_INVALID, REQUESTER_NOT_PERMITTED, TransitionReason
+from copyhold.policy.permits.revocation.fail_safe import timers_of
+from copyhold.policy.permits.revocation.remains import continuing
+from copyhold.policy.plan.order import Plan
 
 TRANSIENT = frozenset(
     {Reason.UNAVAILABLE, Reason.STALE, Reason.NAMESPACE_MISSING, Reason.PROGRESSING, Reason.WAITING, Reason.TERMINATING}

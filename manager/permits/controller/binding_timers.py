@@ -10,19 +10,19 @@ from datetime import datetime
 import orjson
 import structlog
 
-from apis.intent import Intent
-from apis.kind import Parent
-from apis.meta import Key, Manifest
-from apis.problems import Blocked, Invalid, Problem
-from apis.values import value_class
-from manager.kube.interfaces import Cluster
-from manager.kube.resources import JOBS, QUOTAS, RBAC_RESOURCES
-from manager.reconcile.context import ReconcileContext
-from manager.reconcile.state import ParentState
-from policy.kube.conditions import cut
-from policy.kube.contents import is_binding
-from policy.kube.timestamps import parse_time
-from policy.permits.revocation.binding_timers import (
+from copyhold.apis.intent import Intent
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Blocked, Invalid, Problem
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.kube.resources import JOBS, QUOTAS, RBAC_RESOURCES
+from copyhold.manager.reconcile.context import ReconcileContext
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.policy.kube.conditions import cut
+from copyhold.policy.kube.contents import is_binding
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.permits.revocation.binding_timers import (
     ALTERED,
     completion_deadline,
     is_timer_of,
@@ -35,7 +35,7 @@ from policy.permits.revocation.binding_timers import (
     untimed_note,
     with_owners,
 )
-from policy.permits.revocation.fail_safe import ttl_for
+from copyhold.policy.permits.revocation.fail_safe import ttl_for
 
 log = structlog.get_logger("copyhold")
 

@@ -4,20 +4,20 @@ import asyncio
 
 import structlog
 
-from apis.meta import RBAC, Manifest, Ref
-from apis.problems import Problem
-from manager.kube.interfaces import ClusterReader
-from manager.kube.resources import RBAC_RESOURCES
-from manager.permits.snapshot.grants import resolve
-from manager.reconcile.applying.ssa import actor_for
-from manager.reconcile.context import ReconcileContext
-from manager.reconcile.rendering.sources import Source
-from manager.reconcile.state import ParentState
-from policy.permits.permissions.roles import ROLES, Role, RoleKey, role_status
-from policy.permits.permissions.widening import widen
-from policy.permits.phases.schedule import ending, seconds_left
-from policy.permits.phases.transition import StatusChange
-from policy.plan.decide import Owner
+from copyhold.apis.meta import RBAC, Manifest, Ref
+from copyhold.apis.problems import Problem
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.kube.resources import RBAC_RESOURCES
+from copyhold.manager.permits.snapshot.grants import resolve
+from copyhold.manager.reconcile.applying.ssa import actor_for
+from copyhold.manager.reconcile.context import ReconcileContext
+from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.policy.permits.permissions.roles import ROLES, Role, RoleKey, role_status
+from copyhold.policy.permits.permissions.widening import widen
+from copyhold.policy.permits.phases.schedule import ending, seconds_left
+from copyhold.policy.permits.phases.transition import StatusChange
+from copyhold.policy.plan.decide import Owner
 
 log = structlog.get_logger("copyhold")
 

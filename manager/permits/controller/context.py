@@ -3,12 +3,12 @@
 from collections.abc import Callable
 from dataclasses import field
 
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.permits.controller.records import RecordStore
-from manager.permits.notifications.notifier import Notifier
-from manager.permits.signing.keys import Keyring
-from manager.permits.validation.template import TemplateOf
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.permits.controller.records import RecordStore
+from copyhold.manager.permits.notifications.notifier import Notifier
+from copyhold.manager.permits.signing.keys import Keyring
+from copyhold.manager.permits.validation.template import TemplateOf
 
 
 @value_class

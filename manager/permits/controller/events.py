@@ -8,12 +8,12 @@ from hashlib import sha256
 from types import MappingProxyType
 from typing import Any
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import GROUP, Manifest, Ref
-from apis.reasons import Reason
-from manager.telemetry.events import EventType, Notice
-from policy.permits.notifications.summary import length_of, shorten, summarize
-from policy.permits.reasons import TransitionReason
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import GROUP, Manifest, Ref
+from copyhold.apis.reasons import Reason
+from copyhold.manager.telemetry.events import EventType, Notice
+from copyhold.policy.permits.notifications.summary import length_of, shorten, summarize
+from copyhold.policy.permits.reasons import TransitionReason
 
 ACTOR_LABEL = f"event.{GROUP}/actor"
 ACTOR_KIND_LABEL = f"event.{GROUP}/actor-kind"

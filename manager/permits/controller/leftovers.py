@@ -16,32 +16,32 @@ from time import monotonic
 
 import structlog
 
-from apis.copyhold.resourcepermit import KIND
-from apis.meta import MANAGED, RBAC, Key, Manifest, Ref
-from apis.problems import Blocked, Forbidden, Problem, Stale
-from apis.record import Record
-from manager.controller.controller import Controller
-from manager.controller.temporary import TemporaryTarget, TemporaryTargets
-from manager.election.elector import Elector
-from manager.kube.interfaces import Cluster, Resource
-from manager.kube.permissions import is_allowed
-from manager.permits.controller.context import PermitObserver
-from manager.permits.controller.revoke import empty, removing_finalizers_if_refused
-from manager.reconcile.actions.outcome import ExecuteOptions
-from manager.reconcile.applying.executor import execute_one
-from manager.reconcile.context import ReconcileContext
-from manager.reconcile.planning.plan_context import PlanContext
-from policy.account import account_of, resolve_account
-from policy.kube.velero import is_restored_by_velero
-from policy.permits.permissions.roles import BINDINGS, ROLES
-from policy.permits.phases.schedule import is_finished, standby_delay
-from policy.permits.revocation.leftovers import awaits_entries, decide_leftover, has_ended, with_actual_end
-from policy.permits.succession import grants_access
-from policy.plan.decide import Decision, Item, Owner, Verb
-from policy.plan.ownership.peers import Peer, Proof
-from policy.removal.cleanup import release_command
-from policy.ssa.ownership import Live, observe
-from policy.ssa.permit_marks import PermitMarks, permit_marks
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.meta import MANAGED, RBAC, Key, Manifest, Ref
+from copyhold.apis.problems import Blocked, Forbidden, Problem, Stale
+from copyhold.apis.record import Record
+from copyhold.manager.controller.controller import Controller
+from copyhold.manager.controller.temporary import TemporaryTarget, TemporaryTargets
+from copyhold.manager.election.elector import Elector
+from copyhold.manager.kube.interfaces import Cluster, Resource
+from copyhold.manager.kube.permissions import is_allowed
+from copyhold.manager.permits.controller.context import PermitObserver
+from copyhold.manager.permits.controller.revoke import empty, removing_finalizers_if_refused
+from copyhold.manager.reconcile.actions.outcome import ExecuteOptions
+from copyhold.manager.reconcile.applying.executor import execute_one
+from copyhold.manager.reconcile.context import ReconcileContext
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.policy.account import account_of, resolve_account
+from copyhold.policy.kube.velero import is_restored_by_velero
+from copyhold.policy.permits.permissions.roles import BINDINGS, ROLES
+from copyhold.policy.permits.phases.schedule import is_finished, standby_delay
+from copyhold.policy.permits.revocation.leftovers import awaits_entries, decide_leftover, has_ended, with_actual_end
+from copyhold.policy.permits.succession import grants_access
+from copyhold.policy.plan.decide import Decision, Item, Owner, Verb
+from copyhold.policy.plan.ownership.peers import Peer, Proof
+from copyhold.policy.removal.cleanup import release_command
+from copyhold.policy.ssa.ownership import Live, observe
+from copyhold.policy.ssa.permit_marks import PermitMarks, permit_marks
 
 log = structlog.get_logger("copyhold")
 

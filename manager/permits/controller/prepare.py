@@ -2,28 +2,28 @@
 
 from datetime import datetime
 
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.problems import Blocked, Problem
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.permits.controller.context import Permits
-from manager.permits.snapshot import secrets
-from manager.permits.snapshot.build import Prepared, Stuck, prepare, recheck_snapshot
-from manager.permits.validation.permit import check_offered
-from manager.permits.validation.template import present_spec, read_template
-from manager.reconcile.context import ReconcileContext
-from manager.reconcile.rendering.sources import Source
-from policy.kube.conditions import ready_of
-from policy.permits.approval.approvable import check_approvable
-from policy.permits.approval.template_edits import is_edited, with_template_digest
-from policy.permits.approval.terms import check_automatic
-from policy.permits.errors import Refused
-from policy.permits.phases import manager_steps
-from policy.permits.phases.extension import not_continued
-from policy.permits.phases.transition import Transition
-from policy.permits.reasons import NOT_APPROVABLE, TransitionReason
-from policy.permits.revocation.retention import with_default_retention
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.permits.controller.context import Permits
+from copyhold.manager.permits.snapshot import secrets
+from copyhold.manager.permits.snapshot.build import Prepared, Stuck, prepare, recheck_snapshot
+from copyhold.manager.permits.validation.permit import check_offered
+from copyhold.manager.permits.validation.template import present_spec, read_template
+from copyhold.manager.reconcile.context import ReconcileContext
+from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.permits.approval.approvable import check_approvable
+from copyhold.policy.permits.approval.template_edits import is_edited, with_template_digest
+from copyhold.policy.permits.approval.terms import check_automatic
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.phases import manager_steps
+from copyhold.policy.permits.phases.extension import not_continued
+from copyhold.policy.permits.phases.transition import Transition
+from copyhold.policy.permits.reasons import NOT_APPROVABLE, TransitionReason
+from copyhold.policy.permits.revocation.retention import with_default_retention
 
 CONDITIONS_NOT_MET = "ApprovalConditionsNotMet"
 

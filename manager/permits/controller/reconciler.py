@@ -11,47 +11,47 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from datetime import datetime
 
-from apis.copyhold.permitstatus import Phase
-from apis.kind import Parent
-from apis.meta import FINALIZER, Key, Manifest
-from apis.problems import Problem, Stale, Unavailable
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.common.logs import logger
-from manager.kube.interfaces import Resource
-from manager.permits.controller.activate import StepOutcome, activate, examine, keep, offered_spec
-from manager.permits.controller.bound_roles import CHECK_RETRY_DELAY, check_roles
-from manager.permits.controller.context import Permits
-from manager.permits.controller.prepare import PrepareOutcome, prepare_permit, retry
-from manager.permits.controller.remains import search
-from manager.permits.controller.revoke import describe_remaining, revoke
-from manager.permits.notifications.notifier import CURSOR
-from manager.permits.signing import verify
-from manager.permits.signing.keys import Keyring
-from manager.permits.snapshot import secrets
-from manager.permits.validation.template import TemplateOf, present_spec
-from manager.reconcile.applying.apply import finish, retry_delay, set_finalizer
-from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.state import WHOLE, ParentState
-from manager.reconcile.storage.inventory import without_inventory
-from manager.transport.client import URGENT
-from policy.fairness import tenant_of
-from policy.kube.timestamps import format_time, parse_time
-from policy.permits.approval.template_edits import is_edited
-from policy.permits.audit.trail import append, end_entry, head
-from policy.permits.phases import annotation, manager_steps
-from policy.permits.phases.conditions import CLOSING, KEPT_DENIAL, with_ready
-from policy.permits.phases.extension import ends_with, extended_name
-from policy.permits.phases.restore import is_copy
-from policy.permits.phases.schedule import Action, Due, active_of, due, ending, holds, phase_of
-from policy.permits.phases.transition import StatusChange, Transition
-from policy.permits.phases.waiting import while_waiting
-from policy.permits.reasons import TransitionReason
-from policy.permits.revocation.outcome import is_open, last_entry, overdue_entry, with_findings
-from policy.permits.revocation.records import record_of, with_failure
-from policy.permits.revocation.remains import needs_search, retry_of, with_search
-from policy.tenancy import Tenancy, terminating
-from policy.upgrade.permits import is_kept_denial
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import FINALIZER, Key, Manifest
+from copyhold.apis.problems import Problem, Stale, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.common.logs import logger
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.permits.controller.activate import StepOutcome, activate, examine, keep, offered_spec
+from copyhold.manager.permits.controller.bound_roles import CHECK_RETRY_DELAY, check_roles
+from copyhold.manager.permits.controller.context import Permits
+from copyhold.manager.permits.controller.prepare import PrepareOutcome, prepare_permit, retry
+from copyhold.manager.permits.controller.remains import search
+from copyhold.manager.permits.controller.revoke import describe_remaining, revoke
+from copyhold.manager.permits.notifications.notifier import CURSOR
+from copyhold.manager.permits.signing import verify
+from copyhold.manager.permits.signing.keys import Keyring
+from copyhold.manager.permits.snapshot import secrets
+from copyhold.manager.permits.validation.template import TemplateOf, present_spec
+from copyhold.manager.reconcile.applying.apply import finish, retry_delay, set_finalizer
+from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.state import WHOLE, ParentState
+from copyhold.manager.reconcile.storage.inventory import without_inventory
+from copyhold.manager.transport.client import URGENT
+from copyhold.policy.fairness import tenant_of
+from copyhold.policy.kube.timestamps import format_time, parse_time
+from copyhold.policy.permits.approval.template_edits import is_edited
+from copyhold.policy.permits.audit.trail import append, end_entry, head
+from copyhold.policy.permits.phases import annotation, manager_steps
+from copyhold.policy.permits.phases.conditions import CLOSING, KEPT_DENIAL, with_ready
+from copyhold.policy.permits.phases.extension import ends_with, extended_name
+from copyhold.policy.permits.phases.restore import is_copy
+from copyhold.policy.permits.phases.schedule import Action, Due, active_of, due, ending, holds, phase_of
+from copyhold.policy.permits.phases.transition import StatusChange, Transition
+from copyhold.policy.permits.phases.waiting import while_waiting
+from copyhold.policy.permits.reasons import TransitionReason
+from copyhold.policy.permits.revocation.outcome import is_open, last_entry, overdue_entry, with_findings
+from copyhold.policy.permits.revocation.records import record_of, with_failure
+from copyhold.policy.permits.revocation.remains import needs_search, retry_of, with_search
+from copyhold.policy.tenancy import Tenancy, terminating
+from copyhold.policy.upgrade.permits import is_kept_denial
 
 MAX_STEPS = 12
 """The maximum number of steps in one reconcile. More steps indicate a bug, and continue in the next reconcile."""

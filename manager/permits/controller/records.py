@@ -5,14 +5,14 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 
-from apis.copyhold.permitrecord import KIND
-from apis.meta import Manifest
-from apis.problems import Blocked, Gone, Stale
-from apis.reasons import Reason
-from manager.kube.interfaces import Cluster, ClusterReader
-from manager.kube.resources import PERMIT_RECORDS
-from policy.kube.timestamps import EARLIEST
-from policy.permits.revocation.records import Usage, exceeded_limit, is_due, usage_of
+from copyhold.apis.copyhold.permitrecord import KIND
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Gone, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.interfaces import Cluster, ClusterReader
+from copyhold.manager.kube.resources import PERMIT_RECORDS
+from copyhold.policy.kube.timestamps import EARLIEST
+from copyhold.policy.permits.revocation.records import Usage, exceeded_limit, is_due, usage_of
 
 _LIST_PERIOD = timedelta(seconds=30)
 

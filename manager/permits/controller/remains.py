@@ -3,11 +3,11 @@
 import asyncio
 from contextlib import suppress
 
-from apis.meta import Manifest
-from apis.problems import Problem
-from manager.common.pacing import paced
-from manager.kube.interfaces import ClusterReader
-from policy.permits.revocation.remains import Query, due_queries, remaining
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Problem
+from copyhold.manager.common.pacing import paced
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.policy.permits.revocation.remains import Query, due_queries, remaining
 
 SEARCH_SECONDS = 10.0
 """The time limit of one attempt. The message about the end waits for the first one."""

@@ -14,28 +14,28 @@ from contextlib import asynccontextmanager
 from dataclasses import replace
 from typing import NamedTuple
 
-from apis.kind import Parent
-from apis.meta import Key, Manifest
-from apis.problems import Blocked, Forbidden, Gone, Problem, Stale
-from apis.reasons import Reason
-from apis.record import Record
-from manager.kube.interfaces import Cluster
-from manager.permits.controller.binding_timers import delete_timers
-from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
-from manager.reconcile.applying.apply import Save, settle_outcome
-from manager.reconcile.applying.executor import execute_one
-from manager.reconcile.applying.ssa import actor_for, proof_for
-from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.planning.live import read_metadata, resource_of
-from manager.reconcile.planning.observe import observe_records
-from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
-from manager.reconcile.planning.planner import owner_of
-from manager.reconcile.pruning.prune import prune_all
-from manager.reconcile.state import WHOLE, ParentState
-from policy.permits.revocation.emptying import can_be_emptied, emptying_patch, finalizer_patch
-from policy.permits.revocation.substitutes import can_substitute, may_have_substitute, may_release_as_parent
-from policy.plan.decide import Owner, decide
-from policy.ssa.ownership import observe
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Blocked, Forbidden, Gone, Problem, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.permits.controller.binding_timers import delete_timers
+from copyhold.manager.reconcile.actions.outcome import ExecuteOptions, Outcome
+from copyhold.manager.reconcile.applying.apply import Save, settle_outcome
+from copyhold.manager.reconcile.applying.executor import execute_one
+from copyhold.manager.reconcile.applying.ssa import actor_for, proof_for
+from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.planning.live import read_metadata, resource_of
+from copyhold.manager.reconcile.planning.observe import observe_records
+from copyhold.manager.reconcile.planning.plan_context import PlanContext, PlanRequest
+from copyhold.manager.reconcile.planning.planner import owner_of
+from copyhold.manager.reconcile.pruning.prune import prune_all
+from copyhold.manager.reconcile.state import WHOLE, ParentState
+from copyhold.policy.permits.revocation.emptying import can_be_emptied, emptying_patch, finalizer_patch
+from copyhold.policy.permits.revocation.substitutes import can_substitute, may_have_substitute, may_release_as_parent
+from copyhold.policy.plan.decide import Owner, decide
+from copyhold.policy.ssa.ownership import observe
 
 RECHECK_DELAY = 2.0
 """Seconds until a terminating target is checked again, unless a watch event arrives earlier."""

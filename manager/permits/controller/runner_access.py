@@ -5,15 +5,15 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from itertools import product
 
-from apis.intent import Identity
-from apis.meta import Manifest
-from apis.problems import Blocked
-from manager.dryrun.template_outline import outlined
-from manager.kube.interfaces import Cluster
-from manager.kube.permissions import is_allowed_for
-from manager.permits.validation.template import KINDS
-from policy.permits.templates.runner_writes import Write, needed_writes, write_denial
-from policy.rbac.outlines import of_permit_template
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked
+from copyhold.manager.dryrun.template_outline import outlined
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.kube.permissions import is_allowed_for
+from copyhold.manager.permits.validation.template import KINDS
+from copyhold.policy.permits.templates.runner_writes import Write, needed_writes, write_denial
+from copyhold.policy.rbac.outlines import of_permit_template
 
 
 @dataclass(slots=True)

@@ -8,17 +8,17 @@ from dataclasses import dataclass, field
 from math import inf
 from time import monotonic
 
-from apis.intent import Identity
-from apis.meta import Manifest
-from apis.problems import Blocked, Forbidden
-from apis.reasons import Reason
-from manager.kube.interfaces import Cluster, Event
-from manager.kube.permissions import may_impersonate
-from manager.kube.resources import SERVICE_ACCOUNTS
-from manager.permits.validation.template import KINDS
-from policy.account import Accounts, impersonation_denial, resolve_account
-from policy.indexes import Index
-from policy.plan.messages.denials import see_rbac
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Forbidden
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.interfaces import Cluster, Event
+from copyhold.manager.kube.permissions import may_impersonate
+from copyhold.manager.kube.resources import SERVICE_ACCOUNTS
+from copyhold.manager.permits.validation.template import KINDS
+from copyhold.policy.account import Accounts, impersonation_denial, resolve_account
+from copyhold.policy.indexes import Index
+from copyhold.policy.plan.messages.denials import see_rbac
 
 FIELD = "spec.impersonation"
 

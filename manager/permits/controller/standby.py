@@ -8,18 +8,18 @@ from dataclasses import dataclass, field, replace
 
 import structlog
 
-from apis.kind import Parent
-from apis.problems import Problem
-from manager.permits.controller.reconciler import requested_change
-from manager.permits.controller.revoke import revoke
-from manager.permits.signing.keys import Keyring
-from manager.reconcile.actions.outcome import Outcome
-from manager.reconcile.context import Observer, ReconcileContext
-from manager.reconcile.state import ParentState
-from manager.reconcile.storage.inventory import Inventory
-from policy.permits.phases import annotation
-from policy.permits.phases.schedule import ending, holds, seconds_left, standby_delay
-from policy.record_index import RecordIndex
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Problem
+from copyhold.manager.permits.controller.reconciler import requested_change
+from copyhold.manager.permits.controller.revoke import revoke
+from copyhold.manager.permits.signing.keys import Keyring
+from copyhold.manager.reconcile.actions.outcome import Outcome
+from copyhold.manager.reconcile.context import Observer, ReconcileContext
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.policy.permits.phases import annotation
+from copyhold.policy.permits.phases.schedule import ending, holds, seconds_left, standby_delay
+from copyhold.policy.record_index import RecordIndex
 
 log = structlog.get_logger("copyhold")
 

@@ -11,28 +11,28 @@ from time import monotonic
 
 import structlog
 
-from apis.kind import Parent
-from apis.meta import Key, Manifest, Ref, split_api_version
-from apis.problems import Blocked, Problem
-from apis.reasons import Reason
-from manager.apimachinery.crd.structural import from_crd_version
-from manager.apimachinery.kinds import openapi
-from manager.apimachinery.meta.schema import Schema, atomic_fields
-from manager.common.pacing import paced
-from manager.controller.cache import Cache
-from manager.controller.queue import Queue
-from manager.controller.status_loop import StatusLoop
-from manager.dryrun.template_outline import outlined
-from manager.election.elector import Elector
-from manager.kube.interfaces import Cluster
-from manager.kube.permissions import is_allowed, review_status
-from manager.kube.resources import CRDS, QUOTAS, RBAC_RESOURCES
-from manager.permits.controller.runner_access import RunnerAccess
-from manager.permits.controller.runners import Runners
-from manager.permits.validation.template import GLOBAL, KINDS, selects
-from policy.fairness import tenant_at
-from policy.permits.phases.schedule import UNDECIDED
-from policy.permits.templates.template_warnings import (
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest, Ref, split_api_version
+from copyhold.apis.problems import Blocked, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.apimachinery.crd.structural import from_crd_version
+from copyhold.manager.apimachinery.kinds import openapi
+from copyhold.manager.apimachinery.meta.schema import Schema, atomic_fields
+from copyhold.manager.common.pacing import paced
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.queue import Queue
+from copyhold.manager.controller.status_loop import StatusLoop
+from copyhold.manager.dryrun.template_outline import outlined
+from copyhold.manager.election.elector import Elector
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.kube.permissions import is_allowed, review_status
+from copyhold.manager.kube.resources import CRDS, QUOTAS, RBAC_RESOURCES
+from copyhold.manager.permits.controller.runner_access import RunnerAccess
+from copyhold.manager.permits.controller.runners import Runners
+from copyhold.manager.permits.validation.template import GLOBAL, KINDS, selects
+from copyhold.policy.fairness import tenant_at
+from copyhold.policy.permits.phases.schedule import UNDECIDED
+from copyhold.policy.permits.templates.template_warnings import (
     WARNINGS,
     atomic_warning,
     identity_of,
@@ -45,8 +45,8 @@ from policy.permits.templates.template_warnings import (
     reviewer_warning,
     revocation_verbs,
 )
-from policy.rbac.generated import role_name
-from policy.rbac.root_binding import lists_prune_role
+from copyhold.policy.rbac.generated import role_name
+from copyhold.policy.rbac.root_binding import lists_prune_role
 
 log = structlog.get_logger("copyhold")
 

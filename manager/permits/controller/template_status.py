@@ -5,21 +5,21 @@ from collections.abc import Callable, Mapping
 from datetime import datetime
 from typing import Any
 
-from apis.kind import Parent
-from apis.meta import Key, Manifest
-from apis.problems import Blocked, Forbidden, Invalid
-from apis.reasons import Reason
-from manager.controller.cache import Cache
-from manager.controller.status_loop import StatusLoop
-from manager.election.elector import Elector
-from manager.kube.interfaces import Cluster
-from manager.permits.controller.runners import FIELD, Runners, WatchAccounts
-from manager.permits.controller.template_checks import TemplateChecks
-from manager.permits.validation.template import EVERYWHERE, GLOBAL, KINDS, Check, judge, selects, warnings
-from policy.account import Accounts, exposure, named_account
-from policy.accounts_namespace import taken_refusal
-from policy.kube.conditions import condition
-from policy.kube.timestamps import format_time
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Blocked, Forbidden, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.status_loop import StatusLoop
+from copyhold.manager.election.elector import Elector
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.permits.controller.runners import FIELD, Runners, WatchAccounts
+from copyhold.manager.permits.controller.template_checks import TemplateChecks
+from copyhold.manager.permits.validation.template import EVERYWHERE, GLOBAL, KINDS, Check, judge, selects, warnings
+from copyhold.policy.account import Accounts, exposure, named_account
+from copyhold.policy.accounts_namespace import taken_refusal
+from copyhold.policy.kube.conditions import condition
+from copyhold.policy.kube.timestamps import format_time
 
 REVALIDATE_DELAY = 600.0
 """Seconds until a template that is not Ready is validated again, because the cause may be only a slow worker."""

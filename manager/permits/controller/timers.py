@@ -3,16 +3,16 @@
 from collections.abc import Awaitable, Callable
 from datetime import timedelta
 
-from apis.intent import Intent
-from apis.meta import Key, Manifest, Ref
-from apis.problems import Blocked, Invalid, Problem, Unavailable
-from apis.reasons import Reason
-from manager.kube.interfaces import Actor
-from manager.kube.resources import JOBS
-from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.state import WHOLE, ParentState
-from policy.kube.timestamps import parse_time
-from policy.permits.revocation.fail_safe import DELAY, NO_END, armed, finished_at, timers_of
+from copyhold.apis.intent import Intent
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.problems import Blocked, Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.interfaces import Actor
+from copyhold.manager.kube.resources import JOBS
+from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.state import WHOLE, ParentState
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.permits.revocation.fail_safe import DELAY, NO_END, armed, finished_at, timers_of
 
 RECHECK_DELAY = 2.0
 """Seconds until a new Job is read again. Its TTL depends on the time of its completion."""

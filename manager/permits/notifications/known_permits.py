@@ -5,11 +5,11 @@ from dataclasses import dataclass, field
 
 import structlog
 
-from apis.meta import Manifest, Ref
-from manager.controller.cache import Cache
-from manager.permits.signing import verify
-from manager.permits.signing.keys import Keyring
-from policy.permits.audit.trail import end_entry
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.permits.signing import verify
+from copyhold.manager.permits.signing.keys import Keyring
+from copyhold.policy.permits.audit.trail import end_entry
 
 log = structlog.get_logger("copyhold")
 

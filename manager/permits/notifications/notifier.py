@@ -11,24 +11,24 @@ from datetime import datetime, timedelta
 
 import structlog
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest, Ref
-from apis.problems import Gone, Problem
-from manager.controller.cache import Cache
-from manager.kube.interfaces import Cluster
-from manager.kube.resources import CONFIG_MAPS
-from manager.permits.export import bundle
-from manager.permits.notifications.known_permits import KnownPermits
-from manager.permits.notifications.outbox import Outbox
-from manager.permits.notifications.sender import Sender
-from manager.permits.signing import keys
-from manager.telemetry.notifications import NotificationMetrics
-from policy.permits.notifications.delivery import DeliveryResult, backoff
-from policy.permits.notifications.notification import Notification
-from policy.permits.notifications.reminders import continued_by
-from policy.permits.notifications.summary import summarize
-from policy.permits.phases.schedule import ENDED
-from policy.permits.revocation.outcome import announceable
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.problems import Gone, Problem
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.kube.resources import CONFIG_MAPS
+from copyhold.manager.permits.export import bundle
+from copyhold.manager.permits.notifications.known_permits import KnownPermits
+from copyhold.manager.permits.notifications.outbox import Outbox
+from copyhold.manager.permits.notifications.sender import Sender
+from copyhold.manager.permits.signing import keys
+from copyhold.manager.telemetry.notifications import NotificationMetrics
+from copyhold.policy.permits.notifications.delivery import DeliveryResult, backoff
+from copyhold.policy.permits.notifications.notification import Notification
+from copyhold.policy.permits.notifications.reminders import continued_by
+from copyhold.policy.permits.notifications.summary import summarize
+from copyhold.policy.permits.phases.schedule import ENDED
+from copyhold.policy.permits.revocation.outcome import announceable
 
 log = structlog.get_logger("copyhold")
 

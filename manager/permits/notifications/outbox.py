@@ -13,14 +13,14 @@ from datetime import datetime
 
 import orjson
 
-from apis.meta import GROUP, Manifest
-from apis.problems import AlreadyExists, Gone
-from apis.values import value_class
-from manager.kube.interfaces import Cluster
-from manager.kube.resources import SECRETS
-from policy.kube.timestamps import parse_time
-from policy.permits.notifications.delivery import Entry
-from policy.permits.notifications.reminders import Reminder
+from copyhold.apis.meta import GROUP, Manifest
+from copyhold.apis.problems import AlreadyExists, Gone
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.kube.resources import SECRETS
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.permits.notifications.delivery import Entry
+from copyhold.policy.permits.notifications.reminders import Reminder
 
 RECEIVER_LABEL = f"notification.{GROUP}/receiver"
 REJECTED_LABEL = f"notification.{GROUP}/rejected"

@@ -8,16 +8,16 @@ from dataclasses import dataclass
 from functools import lru_cache
 from urllib.parse import urlsplit
 
-from apis.meta import Manifest
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.suggest import closest
-from manager.controller.cache import Cache
-from manager.transport.agent import USER_AGENT
-from manager.transport.tls import client_context, trust
-from policy.permits.notifications.formats import Format, body_of
-from policy.permits.notifications.notification import Notification
-from policy.permits.notifications.subscription import KEYS, InvalidKey, Subscription, parse_subscription
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.suggest import closest
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.transport.agent import USER_AGENT
+from copyhold.manager.transport.tls import client_context, trust
+from copyhold.policy.permits.notifications.formats import Format, body_of
+from copyhold.policy.permits.notifications.notification import Notification
+from copyhold.policy.permits.notifications.subscription import KEYS, InvalidKey, Subscription, parse_subscription
 
 KEY_PREFIX = "whsec_"
 MIN_KEY_BYTES = 24

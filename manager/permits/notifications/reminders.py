@@ -9,15 +9,15 @@ from datetime import datetime
 
 import structlog
 
-from apis.meta import Manifest, Ref
-from apis.values import value_class
-from manager.common.pacing import paced
-from manager.permits.notifications.known_permits import KnownPermits
-from manager.permits.notifications.outbox import Outbox
-from policy.permits.notifications.delivery import Entry
-from policy.permits.notifications.notification import REMINDERS, Notification
-from policy.permits.notifications.reminders import Reminder, anchor_of, due_reminder
-from policy.permits.notifications.subscription import Subscription
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.values import value_class
+from copyhold.manager.common.pacing import paced
+from copyhold.manager.permits.notifications.known_permits import KnownPermits
+from copyhold.manager.permits.notifications.outbox import Outbox
+from copyhold.policy.permits.notifications.delivery import Entry
+from copyhold.policy.permits.notifications.notification import REMINDERS, Notification
+from copyhold.policy.permits.notifications.reminders import Reminder, anchor_of, due_reminder
+from copyhold.policy.permits.notifications.subscription import Subscription
 
 log = structlog.get_logger("copyhold")
 

@@ -11,18 +11,18 @@ from urllib.parse import quote
 
 import structlog
 
-from apis.copyhold.resourcepermit import KIND
-from apis.meta import Manifest
-from apis.problems import Blocked, Gone, Invalid, Problem, Unavailable
-from manager.kube.resources import NAMESPACES, SECRETS
-from manager.permits.notifications.known_permits import KnownPermits
-from manager.permits.notifications.outbox import REJECTED_LABEL, Outbox
-from manager.permits.notifications.receiver import Receiver, parse_receiver
-from manager.permits.notifications.reminders import Reminders
-from manager.telemetry.notifications import NotificationMetrics
-from manager.transport.webhook import post
-from policy.kube.timestamps import EARLIEST, later
-from policy.permits.notifications.delivery import (
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Gone, Invalid, Problem, Unavailable
+from copyhold.manager.kube.resources import NAMESPACES, SECRETS
+from copyhold.manager.permits.notifications.known_permits import KnownPermits
+from copyhold.manager.permits.notifications.outbox import REJECTED_LABEL, Outbox
+from copyhold.manager.permits.notifications.receiver import Receiver, parse_receiver
+from copyhold.manager.permits.notifications.reminders import Reminders
+from copyhold.manager.telemetry.notifications import NotificationMetrics
+from copyhold.manager.transport.webhook import post
+from copyhold.policy.kube.timestamps import EARLIEST, later
+from copyhold.policy.permits.notifications.delivery import (
     MAX_BACKOFF,
     DeliveryResult,
     Entry,
@@ -32,9 +32,9 @@ from policy.permits.notifications.delivery import (
     retry_after,
     sending_order,
 )
-from policy.permits.notifications.notification import Event, Notification
-from policy.permits.notifications.reminders import is_review_over
-from policy.permits.notifications.subscription import Subscription
+from copyhold.policy.permits.notifications.notification import Event, Notification
+from copyhold.policy.permits.notifications.reminders import is_review_over
+from copyhold.policy.permits.notifications.subscription import Subscription
 
 log = structlog.get_logger("copyhold")
 

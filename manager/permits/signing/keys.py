@@ -21,14 +21,14 @@ from datetime import datetime, timedelta
 import structlog
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from apis.meta import Manifest
-from apis.problems import Blocked, Gone, Stale
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.kube.interfaces import Cluster
-from manager.kube.resources import CONFIG_MAPS, SECRETS
-from manager.permits.signing import ed25519
-from policy.kube.timestamps import format_time
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Gone, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.kube.resources import CONFIG_MAPS, SECRETS
+from copyhold.manager.permits.signing import ed25519
+from copyhold.policy.kube.timestamps import format_time
 
 NAME = "copyhold-permit-keys"
 LIFETIME = timedelta(days=90)

@@ -19,15 +19,15 @@ from enum import StrEnum
 from functools import partial
 from typing import Any
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from apis.values import value_class
-from manager.permits.signing import ed25519
-from policy.kube.canonical import canonical
-from policy.permits.approval.approvals import required_approvals
-from policy.permits.approval.digest import digest
-from policy.permits.audit.trail import Verify, seal_texts, verify
-from policy.permits.reasons import TransitionReason, approved_by
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.permits.signing import ed25519
+from copyhold.policy.kube.canonical import canonical
+from copyhold.policy.permits.approval.approvals import required_approvals
+from copyhold.policy.permits.approval.digest import digest
+from copyhold.policy.permits.audit.trail import Verify, seal_texts, verify
+from copyhold.policy.permits.reasons import TransitionReason, approved_by
 
 
 class FindingPart(StrEnum):

@@ -13,39 +13,39 @@ from dataclasses import field, replace
 from datetime import datetime
 from functools import partial
 
-from apis.copyhold.resourcepermit import KIND
-from apis.intent import Group, Identity, Intent, Scope, ScopeKind
-from apis.kind import Parent
-from apis.meta import Key, Manifest
-from apis.problems import Blocked, Invalid, Problem, Stale, Unavailable
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.kube.interfaces import Actor, Cluster
-from manager.kube.resources import SERVICE_ACCOUNTS
-from manager.permits.snapshot import grants as permissions
-from manager.permits.snapshot import secrets
-from manager.permits.snapshot.compare import key_of
-from manager.permits.snapshot.dryrun import DryRunResult, dry_run, preview_again
-from manager.permits.snapshot.follow_up import created_data, find_extended, find_predecessor
-from manager.permits.snapshot.layout import Rendered, check_size, has_secrets, stored_groups, with_targets
-from manager.permits.snapshot.placement import check_secrecy, place_targets
-from manager.permits.snapshot.request import PermitRequest
-from manager.permits.snapshot.sources import GroupContext, SourceReader
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.rendering.sources import Source
-from manager.render.documents import Document, Job
-from policy.kube.canonical import whole
-from policy.permits.continuation import TIME_SHIFT, varied_variables
-from policy.permits.phases.extension import data_deadline, not_continued
-from policy.permits.phases.schedule import time_limit
-from policy.permits.phases.snapshot import Snapshot
-from policy.permits.revocation.fail_safe import NO_END, with_timers
-from policy.permits.succession import first_uid, request_name
-from policy.permits.templates.durations import data_refusal, rendered_data
-from policy.plan.messages.denials import see_rbac
-from policy.plan.messages.failures import located
-from policy.plan.placement import check_document
-from policy.ssa.masking import mask_targets
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.intent import Group, Identity, Intent, Scope, ScopeKind
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Blocked, Invalid, Problem, Stale, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.interfaces import Actor, Cluster
+from copyhold.manager.kube.resources import SERVICE_ACCOUNTS
+from copyhold.manager.permits.snapshot import grants as permissions
+from copyhold.manager.permits.snapshot import secrets
+from copyhold.manager.permits.snapshot.compare import key_of
+from copyhold.manager.permits.snapshot.dryrun import DryRunResult, dry_run, preview_again
+from copyhold.manager.permits.snapshot.follow_up import created_data, find_extended, find_predecessor
+from copyhold.manager.permits.snapshot.layout import Rendered, check_size, has_secrets, stored_groups, with_targets
+from copyhold.manager.permits.snapshot.placement import check_secrecy, place_targets
+from copyhold.manager.permits.snapshot.request import PermitRequest
+from copyhold.manager.permits.snapshot.sources import GroupContext, SourceReader
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.manager.render.documents import Document, Job
+from copyhold.policy.kube.canonical import whole
+from copyhold.policy.permits.continuation import TIME_SHIFT, varied_variables
+from copyhold.policy.permits.phases.extension import data_deadline, not_continued
+from copyhold.policy.permits.phases.schedule import time_limit
+from copyhold.policy.permits.phases.snapshot import Snapshot
+from copyhold.policy.permits.revocation.fail_safe import NO_END, with_timers
+from copyhold.policy.permits.succession import first_uid, request_name
+from copyhold.policy.permits.templates.durations import data_refusal, rendered_data
+from copyhold.policy.plan.messages.denials import see_rbac
+from copyhold.policy.plan.messages.failures import located
+from copyhold.policy.plan.placement import check_document
+from copyhold.policy.ssa.masking import mask_targets
 
 _SPECIFIC_REASONS = frozenset({Reason.SECRET_IN_PLAIN_TARGET, Reason.SNAPSHOT_TOO_LARGE})
 """Reasons that the Ready condition reports unchanged, instead of the reason of the failed step."""

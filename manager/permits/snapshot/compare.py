@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 
-from apis.meta import Key, Manifest
+from copyhold.apis.meta import Key, Manifest
 
 CHANGES = frozenset({"Adopt", "Patch"})
 """The verbs that change an existing object."""

@@ -18,32 +18,32 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 from datetime import datetime
 
-from apis.intent import Intent
-from apis.kind import Parent
-from apis.meta import RBAC, Key, Manifest, Ref
-from apis.problems import Blocked, Forbidden, Gone, Problem, Stale, Unavailable
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.dryrun.preview import DryRun, Preview, changes
-from manager.kube.interfaces import Cluster
-from manager.kube.permissions import review_status
-from manager.kube.resources import NAMESPACES
-from manager.permits.snapshot.compare import with_returning_fields
-from manager.permits.snapshot.kinds import kinds_of
-from manager.permits.snapshot.layout import with_targets
-from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
-from manager.reconcile.planning.planner import Proposal, propose
-from policy.kube.velero import EXCLUDE_LABEL
-from policy.permits.booking import after_their_end, awaits_revocation, ending_before, is_freed
-from policy.permits.exceptions.other_tools import blocked_tools, refusal
-from policy.permits.exceptions.permit import has_record, record_after
-from policy.permits.exceptions.preview import override_texts, read_permission, replaced_managers
-from policy.permits.permissions.roles import BINDINGS, Binding
-from policy.permits.phases.extension import changed_target
-from policy.permits.succession import extended_owner
-from policy.plan.decide import Decision, Owner, Verb
-from policy.plan.messages.remedies import field_taken
-from policy.plan.ownership.precedence import unforceable_conflicts
+from copyhold.apis.intent import Intent
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import RBAC, Key, Manifest, Ref
+from copyhold.apis.problems import Blocked, Forbidden, Gone, Problem, Stale, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.dryrun.preview import DryRun, Preview, changes
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.kube.permissions import review_status
+from copyhold.manager.kube.resources import NAMESPACES
+from copyhold.manager.permits.snapshot.compare import with_returning_fields
+from copyhold.manager.permits.snapshot.kinds import kinds_of
+from copyhold.manager.permits.snapshot.layout import with_targets
+from copyhold.manager.reconcile.planning.plan_context import PlanContext, PlanRequest
+from copyhold.manager.reconcile.planning.planner import Proposal, propose
+from copyhold.policy.kube.velero import EXCLUDE_LABEL
+from copyhold.policy.permits.booking import after_their_end, awaits_revocation, ending_before, is_freed
+from copyhold.policy.permits.exceptions.other_tools import blocked_tools, refusal
+from copyhold.policy.permits.exceptions.permit import has_record, record_after
+from copyhold.policy.permits.exceptions.preview import override_texts, read_permission, replaced_managers
+from copyhold.policy.permits.permissions.roles import BINDINGS, Binding
+from copyhold.policy.permits.phases.extension import changed_target
+from copyhold.policy.permits.succession import extended_owner
+from copyhold.policy.plan.decide import Decision, Owner, Verb
+from copyhold.policy.plan.messages.remedies import field_taken
+from copyhold.policy.plan.ownership.precedence import unforceable_conflicts
 
 MAX_CONCURRENT_DRY_RUNS = 16
 """The maximum number of concurrent dry runs."""

@@ -10,22 +10,22 @@ from dataclasses import field
 
 import structlog
 
-from apis.copyhold.resourcepermit import KIND
-from apis.kind import Parent
-from apis.meta import Key, Manifest, Ref
-from apis.problems import Blocked
-from apis.values import value_class
-from manager.kube.interfaces import ClusterReader
-from manager.kube.resources import CONFIG_MAPS
-from manager.permits.signing import keys, verify
-from manager.permits.snapshot import secrets
-from manager.permits.snapshot.compare import CHANGES, key_of, with_fields
-from manager.permits.snapshot.layout import targets_of, with_targets
-from manager.reconcile.planning.live import CreatedBy
-from policy.permits.continuation import is_still_rendered
-from policy.permits.phases.extension import data_keys, is_extended
-from policy.permits.revocation.fail_safe import GROUP_NAME
-from policy.permits.succession import extends
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.problems import Blocked
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.kube.resources import CONFIG_MAPS
+from copyhold.manager.permits.signing import keys, verify
+from copyhold.manager.permits.snapshot import secrets
+from copyhold.manager.permits.snapshot.compare import CHANGES, key_of, with_fields
+from copyhold.manager.permits.snapshot.layout import targets_of, with_targets
+from copyhold.manager.reconcile.planning.live import CreatedBy
+from copyhold.policy.permits.continuation import is_still_rendered
+from copyhold.policy.permits.phases.extension import data_keys, is_extended
+from copyhold.policy.permits.revocation.fail_safe import GROUP_NAME
+from copyhold.policy.permits.succession import extends
 
 log = structlog.get_logger("copyhold")
 

@@ -9,15 +9,15 @@ import asyncio
 from collections.abc import Sequence
 from typing import Final
 
-from apis.meta import RBAC, Manifest, Ref
-from apis.problems import Blocked, Invalid, Problem
-from apis.values import value_class
-from manager.kube.interfaces import Actor, ClusterReader
-from manager.kube.resources import RBAC_RESOURCES
-from policy.permits.permissions.bindings import RbacObjects, resolve_bindings, rows
-from policy.permits.permissions.grants import ANYBODY, sort_grants, unresolved
-from policy.permits.permissions.indirect_grants import display_name, indirect_grants, needs_live, unresolved_grant
-from policy.permits.permissions.roles import ROLES, Binding, Role, RoleKey, laid_over, role_status
+from copyhold.apis.meta import RBAC, Manifest, Ref
+from copyhold.apis.problems import Blocked, Invalid, Problem
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.interfaces import Actor, ClusterReader
+from copyhold.manager.kube.resources import RBAC_RESOURCES
+from copyhold.policy.permits.permissions.bindings import RbacObjects, resolve_bindings, rows
+from copyhold.policy.permits.permissions.grants import ANYBODY, sort_grants, unresolved
+from copyhold.policy.permits.permissions.indirect_grants import display_name, indirect_grants, needs_live, unresolved_grant
+from copyhold.policy.permits.permissions.roles import ROLES, Binding, Role, RoleKey, laid_over, role_status
 
 MOST_ROLES: Final = 100
 """The maximum number of roles that are read for one permit. The permissions of further roles count as unresolved."""

@@ -3,12 +3,12 @@
 from collections.abc import Sequence
 from dataclasses import field
 
-from apis.meta import Manifest, Ref
-from apis.problems import Blocked, Invalid
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.dryrun.folder import declared_kinds
-from manager.kube.interfaces import ClusterReader, Resource
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.dryrun.folder import declared_kinds
+from copyhold.manager.kube.interfaces import ClusterReader, Resource
 
 DEFINITION = "CustomResourceDefinition"
 

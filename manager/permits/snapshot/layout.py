@@ -6,13 +6,13 @@ from typing import Any
 
 import orjson
 
-from apis.intent import Group, Intent, Policy
-from apis.meta import Manifest
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.values import value_class
-from policy.ssa.masking import is_secret
-from policy.ssa.payload import Desired
+from copyhold.apis.intent import Group, Intent, Policy
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.policy.ssa.masking import is_secret
+from copyhold.policy.ssa.payload import Desired
 
 LARGEST = 512 * 1024
 """The maximum bytes of a snapshot as JSON. It is stored with the inventory and the audit trail, and etcd allows 1.5 MiB."""

@@ -4,26 +4,26 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
-from apis.intent import Group, Identity, ScopeKind
-from apis.meta import Key, Manifest, Ref
-from apis.problems import Invalid, Problem
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.kube.interfaces import Resource
-from manager.permits.snapshot.kinds import DEFINITION, kinds_of
-from manager.permits.snapshot.layout import Rendered
-from manager.permits.snapshot.request import PermitRequest
-from manager.permits.snapshot.sources import GroupContext
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.render.documents import LAST_APPLIED, Document, Path
-from policy.account import Accounts
-from policy.accounts_namespace import check_outside
-from policy.permits.templates.refused_kinds import is_copyhold_group, why_refused
-from policy.plan.order import distinct
-from policy.plan.placement import KindInfo, Place, check_document, place
-from policy.ssa.masking import is_secret
-from policy.ssa.payload import Desired
-from policy.tenancy import Unit
+from copyhold.apis.intent import Group, Identity, ScopeKind
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.permits.snapshot.kinds import DEFINITION, kinds_of
+from copyhold.manager.permits.snapshot.layout import Rendered
+from copyhold.manager.permits.snapshot.request import PermitRequest
+from copyhold.manager.permits.snapshot.sources import GroupContext
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.render.documents import LAST_APPLIED, Document, Path
+from copyhold.policy.account import Accounts
+from copyhold.policy.accounts_namespace import check_outside
+from copyhold.policy.permits.templates.refused_kinds import is_copyhold_group, why_refused
+from copyhold.policy.plan.order import distinct
+from copyhold.policy.plan.placement import KindInfo, Place, check_document, place
+from copyhold.policy.ssa.masking import is_secret
+from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.tenancy import Unit
 
 KUBE_SYSTEM = "kube-system"
 

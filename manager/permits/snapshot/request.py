@@ -2,22 +2,22 @@
 
 from datetime import datetime
 
-from apis.copyhold.globalresourcepermittemplate import GlobalResourcePermitTemplateSpec
-from apis.copyhold.resourcepermit import KIND, ResourcePermitSpec
-from apis.copyhold.resourcepermittemplate import ResourcePermitTemplateSpec
-from apis.intent import Group, Identity
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.kube.interfaces import Actor
-from manager.permits.validation.params import validate
-from manager.permits.validation.template import KINDS
-from policy.account import Accounts, resolve_account
-from policy.kube.timestamps import format_time
-from policy.permits.templates.durations import default_duration, longest_duration
-from policy.plan.decide import Owner
+from copyhold.apis.copyhold.globalresourcepermittemplate import GlobalResourcePermitTemplateSpec
+from copyhold.apis.copyhold.resourcepermit import KIND, ResourcePermitSpec
+from copyhold.apis.copyhold.resourcepermittemplate import ResourcePermitTemplateSpec
+from copyhold.apis.intent import Group, Identity
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.interfaces import Actor
+from copyhold.manager.permits.validation.params import validate
+from copyhold.manager.permits.validation.template import KINDS
+from copyhold.policy.account import Accounts, resolve_account
+from copyhold.policy.kube.timestamps import format_time
+from copyhold.policy.permits.templates.durations import default_duration, longest_duration
+from copyhold.policy.plan.decide import Owner
 
 
 @value_class

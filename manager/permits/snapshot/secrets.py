@@ -10,14 +10,14 @@ from collections.abc import Collection, Iterable, Sequence
 
 import orjson
 
-from apis.copyhold.resourcepermit import KIND
-from apis.meta import GROUP, Manifest
-from apis.problems import Blocked, Gone, Stale
-from apis.reasons import Reason
-from manager.kube.interfaces import Cluster, ClusterReader, Resource
-from manager.kube.resources import SECRETS
-from manager.permits.snapshot.layout import has_secrets, targets_of
-from policy.ssa.masking import matches
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.meta import GROUP, Manifest
+from copyhold.apis.problems import Blocked, Gone, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.interfaces import Cluster, ClusterReader, Resource
+from copyhold.manager.kube.resources import SECRETS
+from copyhold.manager.permits.snapshot.layout import has_secrets, targets_of
+from copyhold.policy.ssa.masking import matches
 
 PERMIT_LABEL = f"{GROUP}/permit"
 """A label with the permit's UID, and an annotation with the permit's `namespace/name`. Both are set on the Secret."""

@@ -8,20 +8,20 @@ import base64
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from apis.copyhold.query import Context
-from apis.intent import Engine, Group, Query
-from apis.meta import Manifest
-from apis.problems import Blocked, Forbidden, Invalid, Problem
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.kube.interfaces import Actor
-from manager.permits.snapshot.request import PermitRequest
-from manager.reconcile.applying.denials import Denials
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.rendering.sources import Source
-from manager.render.documents import LAST_APPLIED, visible
-from manager.render.requests import query_problem
-from policy.ssa.masking import is_secret
+from copyhold.apis.copyhold.query import Context
+from copyhold.apis.intent import Engine, Group, Query
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Forbidden, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.interfaces import Actor
+from copyhold.manager.permits.snapshot.request import PermitRequest
+from copyhold.manager.reconcile.applying.denials import Denials
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.manager.render.documents import LAST_APPLIED, visible
+from copyhold.manager.render.requests import query_problem
+from copyhold.policy.ssa.masking import is_secret
 
 Found = dict[str, list[Manifest]]
 """The objects for each `index` of a template's context."""

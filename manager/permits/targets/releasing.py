@@ -4,24 +4,32 @@ import asyncio
 from dataclasses import replace
 from weakref import WeakValueDictionary
 
-from apis.meta import Key
-from apis.problems import Blocked, Invalid, Rejected, TooLarge
-from apis.reasons import Reason
-from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
-from manager.reconcile.actions.removing import apply_nothing, prepare_release, read_for_release, remove
-from manager.reconcile.applying.ssa import actor_for, check_unchanged, patch, read, repair_ownership, resource_for, try_read
-from manager.reconcile.planning.live import read_metadata
-from policy.kube.contents import has_data
-from policy.permits.exceptions.end import ended, removal_patch, with_earlier_owners
-from policy.permits.exceptions.record import can_record
-from policy.permits.revocation.leftovers import UNKNOWN_FIELDS
-from policy.plan.decide import Decision, Owner, Verb
-from policy.plan.messages.failures import some
-from policy.plan.ownership.peers import Proof
-from policy.removal.cleanup import release_command
-from policy.ssa.entries import pinned
-from policy.ssa.field_values import differences
-from policy.ssa.ownership import Live, observe
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Blocked, Invalid, Rejected, TooLarge
+from copyhold.apis.reasons import Reason
+from copyhold.manager.reconcile.actions.outcome import ExecuteOptions, Outcome
+from copyhold.manager.reconcile.actions.removing import apply_nothing, prepare_release, read_for_release, remove
+from copyhold.manager.reconcile.applying.ssa import (
+    actor_for,
+    check_unchanged,
+    patch,
+    read,
+    repair_ownership,
+    resource_for,
+    try_read,
+)
+from copyhold.manager.reconcile.planning.live import read_metadata
+from copyhold.policy.kube.contents import has_data
+from copyhold.policy.permits.exceptions.end import ended, removal_patch, with_earlier_owners
+from copyhold.policy.permits.exceptions.record import can_record
+from copyhold.policy.permits.revocation.leftovers import UNKNOWN_FIELDS
+from copyhold.policy.plan.decide import Decision, Owner, Verb
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.plan.ownership.peers import Proof
+from copyhold.policy.removal.cleanup import release_command
+from copyhold.policy.ssa.entries import pinned
+from copyhold.policy.ssa.field_values import differences
+from copyhold.policy.ssa.ownership import Live, observe
 
 _ENDING = WeakValueDictionary[tuple[int, Key], asyncio.Lock]()
 """By client and object. Permits that insist are not bound to a version, so two would undo each other's patches."""

@@ -3,16 +3,16 @@
 from dataclasses import replace
 from datetime import datetime
 
-from apis.intent import Deletion
-from apis.kind import Parent
-from apis.problems import Blocked, Unavailable
-from manager.permits.snapshot import secrets
-from manager.permits.snapshot.layout import targets_of
-from manager.reconcile.planning.plan_context import PlanContext
-from policy.kube.contents import has_data, is_binding
-from policy.permits.exceptions.record import can_record
-from policy.permits.phases.extension import data_keys
-from policy.permits.succession import (
+from copyhold.apis.intent import Deletion
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Blocked, Unavailable
+from copyhold.manager.permits.snapshot import secrets
+from copyhold.manager.permits.snapshot.layout import targets_of
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.policy.kube.contents import has_data, is_binding
+from copyhold.policy.permits.exceptions.record import can_record
+from copyhold.policy.permits.phases.extension import data_keys
+from copyhold.policy.permits.succession import (
     continues_exception,
     extends,
     in_one_chain,
@@ -22,11 +22,11 @@ from policy.permits.succession import (
     renders_equally,
     succeeds,
 )
-from policy.plan.decide import Item
-from policy.plan.ownership.peers import Proof
-from policy.ssa.masking import is_secret
-from policy.ssa.ownership import Holding
-from policy.ssa.payload import Desired
+from copyhold.policy.plan.decide import Item
+from copyhold.policy.plan.ownership.peers import Proof
+from copyhold.policy.ssa.masking import is_secret
+from copyhold.policy.ssa.ownership import Holding
+from copyhold.policy.ssa.payload import Desired
 
 
 async def with_succession(plan_ctx: PlanContext, permit: Parent, item: Item, now: datetime) -> Item:

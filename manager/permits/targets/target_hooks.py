@@ -2,13 +2,13 @@
 
 from datetime import datetime
 
-from apis.kind import Parent
-from manager.permits.targets.releasing import insisting, release
-from manager.permits.targets.succession import with_succession
-from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.target_hooks import TargetHooks
-from policy.plan.decision import Decision, Item, Owner
+from copyhold.apis.kind import Parent
+from copyhold.manager.permits.targets.releasing import insisting, release
+from copyhold.manager.permits.targets.succession import with_succession
+from copyhold.manager.reconcile.actions.outcome import ExecuteOptions, Outcome
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.target_hooks import TargetHooks
+from copyhold.policy.plan.decision import Decision, Item, Owner
 
 
 class PermitTargets(TargetHooks):

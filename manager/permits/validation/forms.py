@@ -4,9 +4,9 @@ from typing import Annotated, Any, Literal
 
 from pydantic import Field, ValidationError
 
-from apis.copyhold.query import ApiVersion, KindName
-from apis.invalid import explain
-from apis.rule import Ruled
+from copyhold.apis.copyhold.query import ApiVersion, KindName
+from copyhold.apis.invalid import explain
+from copyhold.apis.rule import Ruled
 
 FORM = "x-capsule-form"
 

@@ -6,14 +6,14 @@ from functools import lru_cache
 import orjson
 from pydantic import ValidationError
 
-from apis.copyhold.group import ResourceGroup
-from apis.copyhold.resourcepermit import TemplateKind
-from apis.meta import Manifest
-from manager.dryrun.template_outline import outlined
-from manager.permits.validation.permit import check_offered
-from policy.kube.deep_json import is_too_deep
-from policy.permits.errors import Refused
-from policy.permits.templates.template_roles import UNKNOWN_ROLE, bound_roles
+from copyhold.apis.copyhold.group import ResourceGroup
+from copyhold.apis.copyhold.resourcepermit import TemplateKind
+from copyhold.apis.meta import Manifest
+from copyhold.manager.dryrun.template_outline import outlined
+from copyhold.manager.permits.validation.permit import check_offered
+from copyhold.policy.kube.deep_json import is_too_deep
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.templates.template_roles import UNKNOWN_ROLE, bound_roles
 
 _PUBLIC = ("description", "paramSchema", "defaultDuration", "maxDuration", "keepFor", "approvals")
 

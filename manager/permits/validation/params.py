@@ -8,15 +8,15 @@ from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache
 from typing import Any
 
-from apis.meta import Manifest
-from apis.problems import Invalid
-from apis.reasons import Reason
-from manager.apimachinery.crd import definition_schema, rules, structural
-from manager.apimachinery.kinds.customs import whole_numbers
-from manager.apimachinery.meta.causes import NOWHERE, TYPE_INVALID, invalid
-from manager.apimachinery.meta.schema import Schema
-from manager.apimachinery.meta.status import Cause
-from manager.permits.validation import schema_keywords
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.apimachinery.crd import definition_schema, rules, structural
+from copyhold.manager.apimachinery.kinds.customs import whole_numbers
+from copyhold.manager.apimachinery.meta.causes import NOWHERE, TYPE_INVALID, invalid
+from copyhold.manager.apimachinery.meta.schema import Schema
+from copyhold.manager.apimachinery.meta.status import Cause
+from copyhold.manager.permits.validation import schema_keywords
 
 FIELD = "params"
 PATH = "spec.paramSchema"

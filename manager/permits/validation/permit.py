@@ -10,19 +10,19 @@
 from datetime import datetime
 from typing import Any
 
-from apis.copyhold.duration import extended_seconds
-from apis.copyhold.resourcepermit import KIND, ResourcePermitSpec
-from apis.meta import Manifest
-from apis.problems import Invalid
-from apis.reasons import Reason
-from manager.permits.validation.params import validate
-from manager.permits.validation.template import EVERYWHERE, GLOBAL
-from policy.kube.conditions import ready_of
-from policy.kube.timestamps import format_time, parse_time
-from policy.permits.approval.approvable import check_new, check_reason
-from policy.permits.approval.terms import check_start
-from policy.permits.errors import Refused
-from policy.permits.templates.durations import certain_data, data_refusal, longest_duration
+from copyhold.apis.copyhold.duration import extended_seconds
+from copyhold.apis.copyhold.resourcepermit import KIND, ResourcePermitSpec
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.permits.validation.params import validate
+from copyhold.manager.permits.validation.template import EVERYWHERE, GLOBAL
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.kube.timestamps import format_time, parse_time
+from copyhold.policy.permits.approval.approvable import check_new, check_reason
+from copyhold.policy.permits.approval.terms import check_start
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.templates.durations import certain_data, data_refusal, longest_duration
 
 
 def spec_of(permit: Manifest) -> ResourcePermitSpec:

@@ -7,9 +7,9 @@ import re
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
-from manager.apimachinery.meta.causes import FORBIDDEN, REQUIRED, child, index, key
-from manager.apimachinery.meta.status import Cause
-from manager.permits.validation.forms import FORM, problem
+from copyhold.manager.apimachinery.meta.causes import FORBIDDEN, REQUIRED, child, index, key
+from copyhold.manager.apimachinery.meta.status import Cause
+from copyhold.manager.permits.validation.forms import FORM, problem
 
 DEEPEST = 24
 """The maximum nesting depth of a schema."""

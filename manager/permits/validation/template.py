@@ -7,24 +7,24 @@ from dataclasses import fields
 
 from pydantic import ValidationError
 
-from apis.copyhold import globalresourcepermittemplate, resourcepermittemplate
-from apis.copyhold.duration import extended_seconds
-from apis.copyhold.labels import LabelSelector
-from apis.copyhold.permittemplate import PermitTemplateSpec
-from apis.copyhold.query import Context
-from apis.intent import Group
-from apis.kind import Kind
-from apis.meta import Manifest
-from apis.problems import Invalid
-from apis.reasons import Reason
-from manager.permits.validation.params import check_schema
-from manager.render.names import Names
-from manager.render.requests import PermitGroup
-from policy.cel import CelError, regex
-from policy.permits.approval.approvals import check_conditions
-from policy.permits.revocation import fail_safe
-from policy.permits.templates.durations import default_duration
-from policy.permits.templates.refused_kinds import target_error
+from copyhold.apis.copyhold import globalresourcepermittemplate, resourcepermittemplate
+from copyhold.apis.copyhold.duration import extended_seconds
+from copyhold.apis.copyhold.labels import LabelSelector
+from copyhold.apis.copyhold.permittemplate import PermitTemplateSpec
+from copyhold.apis.copyhold.query import Context
+from copyhold.apis.intent import Group
+from copyhold.apis.kind import Kind
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.permits.validation.params import check_schema
+from copyhold.manager.render.names import Names
+from copyhold.manager.render.requests import PermitGroup
+from copyhold.policy.cel import CelError, regex
+from copyhold.policy.permits.approval.approvals import check_conditions
+from copyhold.policy.permits.revocation import fail_safe
+from copyhold.policy.permits.templates.durations import default_duration
+from copyhold.policy.permits.templates.refused_kinds import target_error
 
 KINDS: dict[str, Kind] = {kind.kind: kind for kind in (resourcepermittemplate.KIND, globalresourcepermittemplate.KIND)}
 """The kinds of templates, by name."""

@@ -4,19 +4,19 @@ from collections.abc import Callable, Mapping
 from datetime import datetime
 from functools import partial
 
-from apis.copyhold import VERSION
-from apis.meta import GROUP, Manifest
-from manager.admission.server import Handler
-from manager.admission.specs import review_parent
-from manager.admission.webhooks import PARENTS, PERMITS, TEMPLATES
-from manager.controller.cache import Cache
-from manager.kube.interfaces import Cluster, ClusterReader
-from manager.permits.validation.template import TemplateOf
-from manager.permits.webhook.lookups import Lookups
-from manager.permits.webhook.review import PermitAdmission
-from manager.render.pool import Renderer
-from policy.permits.audit.trail import Sign
-from policy.platforms import NO_PRESET, Preset
+from copyhold.apis.copyhold import VERSION
+from copyhold.apis.meta import GROUP, Manifest
+from copyhold.manager.admission.server import Handler
+from copyhold.manager.admission.specs import review_parent
+from copyhold.manager.admission.webhooks import PARENTS, PERMITS, TEMPLATES
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.kube.interfaces import Cluster, ClusterReader
+from copyhold.manager.permits.validation.template import TemplateOf
+from copyhold.manager.permits.webhook.lookups import Lookups
+from copyhold.manager.permits.webhook.review import PermitAdmission
+from copyhold.manager.render.pool import Renderer
+from copyhold.policy.permits.audit.trail import Sign
+from copyhold.policy.platforms import NO_PRESET, Preset
 
 
 def template_reader(reader: ClusterReader) -> TemplateOf:

@@ -2,16 +2,16 @@
 
 import asyncio
 
-from apis.copyhold import resourcepermit, resourcepermittemplate
-from apis.copyhold.resourcepermit import REVIEW
-from apis.meta import GROUP, Manifest
-from apis.values import value_class
-from manager.controller.cache import Cache
-from manager.kube.interfaces import Cluster
-from manager.permits.requester import access_review, by_another_authorizer, request_refusal, standing_of
-from manager.permits.validation.template import KINDS
-from policy.permits.approval.requester import APPROVE, approval_refusal
-from policy.permits.errors import Refused
+from copyhold.apis.copyhold import resourcepermit, resourcepermittemplate
+from copyhold.apis.copyhold.resourcepermit import REVIEW
+from copyhold.apis.meta import GROUP, Manifest
+from copyhold.apis.values import value_class
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.permits.requester import access_review, by_another_authorizer, request_refusal, standing_of
+from copyhold.manager.permits.validation.template import KINDS
+from copyhold.policy.permits.approval.requester import APPROVE, approval_refusal
+from copyhold.policy.permits.errors import Refused
 
 
 @value_class

@@ -21,25 +21,25 @@ from datetime import datetime
 from functools import partial
 from typing import Any
 
-from apis.copyhold.permitstatus import Phase
-from apis.copyhold.resourcepermit import KIND, LIST_TEMPLATES, TRANSITION, TemplateReference
-from apis.meta import GROUP, PARENT_EXTRA, Manifest
-from apis.problems import Invalid, Problem, Unavailable
-from manager.admission.specs import needs_check, unchecked
-from manager.permits.validation.offers import offers
-from manager.permits.validation.permit import check_creation, spec_of
-from manager.permits.validation.template import KINDS, Check, TemplateOf, judge, present_spec, warnings
-from manager.permits.webhook.lookups import Lookups
-from policy.kube.timestamps import format_time
-from policy.permits.approval.actors import actor_of
-from policy.permits.audit.trail import Sign, append, seal_text
-from policy.permits.errors import Refused
-from policy.permits.permissions.overlap import overlap_warnings
-from policy.permits.phases import annotation, restore
-from policy.permits.phases.extension import start_of
-from policy.permits.phases.lifecycle import apply_request
-from policy.permits.phases.transition import StatusChange
-from policy.platforms import NO_PRESET, Preset
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.copyhold.resourcepermit import KIND, LIST_TEMPLATES, TRANSITION, TemplateReference
+from copyhold.apis.meta import GROUP, PARENT_EXTRA, Manifest
+from copyhold.apis.problems import Invalid, Problem, Unavailable
+from copyhold.manager.admission.specs import needs_check, unchecked
+from copyhold.manager.permits.validation.offers import offers
+from copyhold.manager.permits.validation.permit import check_creation, spec_of
+from copyhold.manager.permits.validation.template import KINDS, Check, TemplateOf, judge, present_spec, warnings
+from copyhold.manager.permits.webhook.lookups import Lookups
+from copyhold.policy.kube.timestamps import format_time
+from copyhold.policy.permits.approval.actors import actor_of
+from copyhold.policy.permits.audit.trail import Sign, append, seal_text
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.permissions.overlap import overlap_warnings
+from copyhold.policy.permits.phases import annotation, restore
+from copyhold.policy.permits.phases.extension import start_of
+from copyhold.policy.permits.phases.lifecycle import apply_request
+from copyhold.policy.permits.phases.transition import StatusChange
+from copyhold.policy.platforms import NO_PRESET, Preset
 
 REASONS = {400: "BadRequest", 403: "Forbidden", 409: "Conflict", 422: "Invalid"}
 """The API server's `reason` for each status code of a denial."""

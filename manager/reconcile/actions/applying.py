@@ -6,24 +6,24 @@ from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime
 
-from apis.problems import Blocked, Conflict, Stale, Unavailable
-from apis.reasons import Reason
-from manager.reconcile.actions.outcome import ExecuteOptions, Outcome, failure_outcome
-from manager.reconcile.applying.ssa import (
+from copyhold.apis.problems import Blocked, Conflict, Stale, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.reconcile.actions.outcome import ExecuteOptions, Outcome, failure_outcome
+from copyhold.manager.reconcile.applying.ssa import (
     actor_for,
     read,
     repair_ownership,
     resource_for,
 )
-from manager.reconcile.applying.transfer import inherit
-from manager.reconcile.applying.writing import write
-from policy.kube.deep_json import encode_json
-from policy.plan.decide import Decision, Owner, Verb
-from policy.plan.ownership.transfers import with_exclusive_fields
-from policy.plan.records import applied_record, joined_record, settle
-from policy.plan.writing.write_options import metadata_update
-from policy.ssa.ownership import Live, field_manager, observe, summarize
-from policy.ssa.payload import marks_only
+from copyhold.manager.reconcile.applying.transfer import inherit
+from copyhold.manager.reconcile.applying.writing import write
+from copyhold.policy.kube.deep_json import encode_json
+from copyhold.policy.plan.decide import Decision, Owner, Verb
+from copyhold.policy.plan.ownership.transfers import with_exclusive_fields
+from copyhold.policy.plan.records import applied_record, joined_record, settle
+from copyhold.policy.plan.writing.write_options import metadata_update
+from copyhold.policy.ssa.ownership import Live, field_manager, observe, summarize
+from copyhold.policy.ssa.payload import marks_only
 
 
 def apply(options: ExecuteOptions, owner: Owner, decision: Decision) -> Awaitable[Outcome]:

@@ -5,17 +5,17 @@ from collections.abc import Callable
 from dataclasses import field
 from datetime import datetime
 
-from apis.problems import Conflict, Gone, Problem, Stale
-from apis.record import Record
-from apis.values import value_class
-from manager.kube.interfaces import Cluster
-from manager.reconcile.applying.denials import Denials
-from manager.reconcile.applying.writing import UNGUARDED, RecreateGuard
-from manager.reconcile.planning.live import CreatedBy
-from policy.defaults import WIDTH
-from policy.plan.decide import Decision, Owner
-from policy.plan.records import settle
-from policy.ssa.ownership import Live
+from copyhold.apis.problems import Conflict, Gone, Problem, Stale
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.reconcile.applying.denials import Denials
+from copyhold.manager.reconcile.applying.writing import UNGUARDED, RecreateGuard
+from copyhold.manager.reconcile.planning.live import CreatedBy
+from copyhold.policy.defaults import WIDTH
+from copyhold.policy.plan.decide import Decision, Owner
+from copyhold.policy.plan.records import settle
+from copyhold.policy.ssa.ownership import Live
 
 
 @value_class

@@ -5,11 +5,11 @@ from dataclasses import replace
 
 import orjson
 
-from apis.meta import ORPHANED, Manifest
-from apis.problems import Invalid, Stale
-from apis.reasons import Reason
-from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
-from manager.reconcile.applying.ssa import (
+from copyhold.apis.meta import ORPHANED, Manifest
+from copyhold.apis.problems import Invalid, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.manager.reconcile.actions.outcome import ExecuteOptions, Outcome
+from copyhold.manager.reconcile.applying.ssa import (
     actor_for,
     check_unchanged,
     dry_run_patch,
@@ -22,21 +22,21 @@ from manager.reconcile.applying.ssa import (
     try_read,
     version_for,
 )
-from manager.reconcile.planning.live import read_metadata
-from policy.plan.decide import Decision, Owner
-from policy.plan.exception_hooks import exception_hooks_of
-from policy.plan.hooks import hooks_of
-from policy.plan.ownership.returning import may_return, orphan_digest
-from policy.plan.records import settle
-from policy.plan.rules import after_delete
-from policy.plan.writing.write_options import has_merged, list_member
-from policy.ssa.entries import entries_of, entries_patch, pinned, version_test
-from policy.ssa.hand_over import before_release
-from policy.ssa.merge_lists import unmerge_patch
-from policy.ssa.orphaning import leaving_patch, orphan_patch, with_label_for_others
-from policy.ssa.ownership import Holding, field_manager, observe, pointer, without_owner
-from policy.ssa.payload import identity_only
-from policy.ssa.shared_maps import emptying_patch, without_shared_maps
+from copyhold.manager.reconcile.planning.live import read_metadata
+from copyhold.policy.plan.decide import Decision, Owner
+from copyhold.policy.plan.exception_hooks import exception_hooks_of
+from copyhold.policy.plan.hooks import hooks_of
+from copyhold.policy.plan.ownership.returning import may_return, orphan_digest
+from copyhold.policy.plan.records import settle
+from copyhold.policy.plan.rules import after_delete
+from copyhold.policy.plan.writing.write_options import has_merged, list_member
+from copyhold.policy.ssa.entries import entries_of, entries_patch, pinned, version_test
+from copyhold.policy.ssa.hand_over import before_release
+from copyhold.policy.ssa.merge_lists import unmerge_patch
+from copyhold.policy.ssa.orphaning import leaving_patch, orphan_patch, with_label_for_others
+from copyhold.policy.ssa.ownership import Holding, field_manager, observe, pointer, without_owner
+from copyhold.policy.ssa.payload import identity_only
+from copyhold.policy.ssa.shared_maps import emptying_patch, without_shared_maps
 
 REQUIRED_FIELDS = "the applied fields stay, because the object would be invalid without them: edit or delete it by hand"
 

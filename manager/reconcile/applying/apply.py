@@ -9,37 +9,37 @@ from datetime import datetime
 from functools import partial
 from operator import attrgetter
 
-from apis.instance_keys import STRICT
-from apis.intent import Intent
-from apis.kind import Parent
-from apis.meta import Key, Manifest
-from apis.problems import Conflict, Forbidden, Gone, Problem, Stale, Unavailable
-from apis.reasons import Reason
-from apis.record import Record
-from apis.values import value_class
-from manager.common.logs import logger
-from manager.common.pacing import paced
-from manager.kube.interfaces import WRITE_TIMEOUT, Cluster
-from manager.reconcile.actions.outcome import ExecuteOptions, Outcome, Stopped, never
-from manager.reconcile.applying.executor import execute
-from manager.reconcile.applying.health import HealthChecks
-from manager.reconcile.applying.recreation import guard_batch
-from manager.reconcile.applying.restarts import Restarts, with_pending_restart
-from manager.reconcile.context import ReconcileContext, Result, Wait
-from manager.reconcile.planning.live import read_parent, resource_of
-from manager.reconcile.planning.plan_context import PlanRequest
-from manager.reconcile.planning.planner import Proposal, plan_units
-from manager.reconcile.state import WHOLE, ParentState
-from policy.kube.timestamps import format_time, parse_time
-from policy.plan.changes import is_withdrawn_by_team, with_pending_change
-from policy.plan.decide import PRUNES, Decision, Verb
-from policy.plan.order import Plan
-from policy.plan.records import pending_record
-from policy.plan.sources.settling import is_rewrite, unsettled
-from policy.plan.writing.backoff import STALE_STEP, backoff, repair_delay
-from policy.plan.writing.conflicts import TRIED
-from policy.plan.writing.contest import contested, is_repair
-from policy.removal.budget import deletes_data, uses_budget
+from copyhold.apis.instance_keys import STRICT
+from copyhold.apis.intent import Intent
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Conflict, Forbidden, Gone, Problem, Stale, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.manager.common.logs import logger
+from copyhold.manager.common.pacing import paced
+from copyhold.manager.kube.interfaces import WRITE_TIMEOUT, Cluster
+from copyhold.manager.reconcile.actions.outcome import ExecuteOptions, Outcome, Stopped, never
+from copyhold.manager.reconcile.applying.executor import execute
+from copyhold.manager.reconcile.applying.health import HealthChecks
+from copyhold.manager.reconcile.applying.recreation import guard_batch
+from copyhold.manager.reconcile.applying.restarts import Restarts, with_pending_restart
+from copyhold.manager.reconcile.context import ReconcileContext, Result, Wait
+from copyhold.manager.reconcile.planning.live import read_parent, resource_of
+from copyhold.manager.reconcile.planning.plan_context import PlanRequest
+from copyhold.manager.reconcile.planning.planner import Proposal, plan_units
+from copyhold.manager.reconcile.state import WHOLE, ParentState
+from copyhold.policy.kube.timestamps import format_time, parse_time
+from copyhold.policy.plan.changes import is_withdrawn_by_team, with_pending_change
+from copyhold.policy.plan.decide import PRUNES, Decision, Verb
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.plan.records import pending_record
+from copyhold.policy.plan.sources.settling import is_rewrite, unsettled
+from copyhold.policy.plan.writing.backoff import STALE_STEP, backoff, repair_delay
+from copyhold.policy.plan.writing.conflicts import TRIED
+from copyhold.policy.plan.writing.contest import contested, is_repair
+from copyhold.policy.removal.budget import deletes_data, uses_budget
 
 MAX_ATTEMPTS = 3
 """How many times one reconcile plans a target that keeps changing concurrently."""
@@ -65,7 +65,7 @@ class Turns:
 
 @value_class
 class ApplyHooks:
-    """The callbacks and options for `apply_plan`. `between`, `until`, `whole` and `stopped` are passed on to `ExecuteOptions`."""
+    """The callbacks and options for `apply_plan`. `until`, `whole` and `stopped` are passed on to `ExecuteOptions`."""
 
     write: Save  # saves the records and the status
     again: Callable[[frozenset[Key]], Awaitable[Plan]]  # plans the targets that changed concurrently

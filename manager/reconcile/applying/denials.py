@@ -4,16 +4,16 @@ import asyncio
 from collections.abc import Callable
 from dataclasses import replace
 
-from apis.intent import Identity
-from apis.meta import Manifest
-from apis.problems import Forbidden, Problem
-from manager.common.logs import logger
-from manager.kube.interfaces import Cluster, ClusterReader
-from manager.kube.permissions import review_for
-from manager.kube.resources import NAMESPACES, SERVICE_ACCOUNTS
-from policy.plan.decision import Decision, Owner
-from policy.plan.messages.bindings import for_target, missing_role
-from policy.plan.messages.denials import Denial, denial_in
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Forbidden, Problem
+from copyhold.manager.common.logs import logger
+from copyhold.manager.kube.interfaces import Cluster, ClusterReader
+from copyhold.manager.kube.permissions import review_for
+from copyhold.manager.kube.resources import NAMESPACES, SERVICE_ACCOUNTS
+from copyhold.policy.plan.decision import Decision, Owner
+from copyhold.policy.plan.messages.bindings import for_target, missing_role
+from copyhold.policy.plan.messages.denials import Denial, denial_in
 
 _Verdict = Callable[[Denial], Forbidden]
 

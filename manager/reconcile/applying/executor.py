@@ -5,24 +5,24 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequen
 from contextlib import nullcontext
 from dataclasses import replace
 
-from apis.problems import Blocked, Forbidden, Gone, Problem, Stale, Unavailable
-from apis.reasons import Reason
-from manager.common.logs import logger
-from manager.common.pacing import paced
-from manager.reconcile.actions.applying import apply, skip
-from manager.reconcile.actions.outcome import ExecuteOptions, Outcome, failure_outcome
-from manager.reconcile.actions.removing import orphan, remove
-from manager.reconcile.applying.ssa import (
+from copyhold.apis.problems import Blocked, Forbidden, Gone, Problem, Stale, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.common.logs import logger
+from copyhold.manager.common.pacing import paced
+from copyhold.manager.reconcile.actions.applying import apply, skip
+from copyhold.manager.reconcile.actions.outcome import ExecuteOptions, Outcome, failure_outcome
+from copyhold.manager.reconcile.actions.removing import orphan, remove
+from copyhold.manager.reconcile.applying.ssa import (
     actor_for,
     resource_for,
 )
-from manager.reconcile.planning.live import read_metadata
-from manager.reconcile.target_hooks import target_hooks_of
-from policy.plan.decide import PRUNES, Decision, Owner, Verb
-from policy.plan.order import Plan, steps
-from policy.plan.records import settle
-from policy.removal.substitute import controller_may_delete
-from policy.ssa.entries import version_test
+from copyhold.manager.reconcile.planning.live import read_metadata
+from copyhold.manager.reconcile.target_hooks import target_hooks_of
+from copyhold.policy.plan.decide import PRUNES, Decision, Owner, Verb
+from copyhold.policy.plan.order import Plan, steps
+from copyhold.policy.plan.records import settle
+from copyhold.policy.removal.substitute import controller_may_delete
+from copyhold.policy.ssa.entries import version_test
 
 
 async def execute(options: ExecuteOptions, plan: Plan) -> AsyncIterator[Outcome]:

@@ -5,21 +5,21 @@ from dataclasses import replace
 from functools import cached_property
 from itertools import islice
 
-from apis.meta import Key, Manifest, older
-from apis.problems import Forbidden, Problem, Unavailable
-from apis.reasons import Reason
-from apis.record import Record
-from manager.common.pacing import gathered
-from manager.reconcile.actions.outcome import Outcome
-from manager.reconcile.applying.denials import Denials
-from manager.reconcile.applying.ssa import actor_for
-from manager.reconcile.context import ReconcileContext
-from manager.reconcile.planning.live import resource_of
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.state import Checked, ParentState
-from policy.health.rules import UNCHECKED, Health, judge, needs_check, predates_apply, with_health
-from policy.plan.decide import Owner
-from policy.plan.writing.apply_condition import uses_now
+from copyhold.apis.meta import Key, Manifest, older
+from copyhold.apis.problems import Forbidden, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.reconcile.actions.outcome import Outcome
+from copyhold.manager.reconcile.applying.denials import Denials
+from copyhold.manager.reconcile.applying.ssa import actor_for
+from copyhold.manager.reconcile.context import ReconcileContext
+from copyhold.manager.reconcile.planning.live import resource_of
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.state import Checked, ParentState
+from copyhold.policy.health.rules import UNCHECKED, Health, judge, needs_check, predates_apply, with_health
+from copyhold.policy.plan.decide import Owner
+from copyhold.policy.plan.writing.apply_condition import uses_now
 
 POLL_PERIOD = 30.0
 """Seconds between two reads of unhealthy targets whose kind the controller may not watch."""

@@ -4,21 +4,21 @@ import asyncio
 from collections.abc import Mapping
 from datetime import datetime
 
-from apis.kind import Parent
-from apis.meta import Key
-from apis.problems import Unavailable
-from apis.record import Record
-from manager.reconcile.applying.ssa import actor_for
-from manager.reconcile.applying.writing import RecreateGuard
-from manager.reconcile.context import ReconcileContext
-from manager.reconcile.planning.live import read_parent
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.pruning.contents import OtherContents, recorded_in
-from manager.reconcile.pruning.dependents import staying_dependents
-from manager.reconcile.state import ParentState
-from policy.plan.decision import Decision, Owner
-from policy.plan.writing.recreation import check_empty
-from policy.removal.containers import is_container, why_own_stays
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Unavailable
+from copyhold.apis.record import Record
+from copyhold.manager.reconcile.applying.ssa import actor_for
+from copyhold.manager.reconcile.applying.writing import RecreateGuard
+from copyhold.manager.reconcile.context import ReconcileContext
+from copyhold.manager.reconcile.planning.live import read_parent
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.pruning.contents import OtherContents, recorded_in
+from copyhold.manager.reconcile.pruning.dependents import staying_dependents
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.policy.plan.decision import Decision, Owner
+from copyhold.policy.plan.writing.recreation import check_empty
+from copyhold.policy.removal.containers import is_container, why_own_stays
 
 
 def guard_batch(ctx: ReconcileContext, state: ParentState) -> RecreateGuard:

@@ -4,15 +4,15 @@ A create is first recorded as pending, which takes two writes of the status. Wit
 operator that reacts to status changes, in an endless loop.
 """
 
-from apis.problems import Blocked, Invalid, Problem
-from apis.reasons import Reason
-from manager.common.pacing import gathered
-from manager.kube.interfaces import Cluster
-from manager.reconcile.applying.denials import Denials
-from manager.reconcile.applying.transfer import planned_dry_run
-from policy.plan.decide import Decision, Verb
-from policy.plan.order import Plan
-from policy.plan.records import pending_record, settle
+from copyhold.apis.problems import Blocked, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.reconcile.applying.denials import Denials
+from copyhold.manager.reconcile.applying.transfer import planned_dry_run
+from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.plan.records import pending_record, settle
 
 
 async def skip_refused(cluster: Cluster, plan: Plan) -> tuple[Plan, list[tuple[str, Problem]]]:

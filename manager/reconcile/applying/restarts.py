@@ -4,25 +4,25 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from itertools import islice
 
-from apis.intent import Identity
-from apis.meta import RESTART_MANAGER, Key, Manifest
-from apis.problems import Forbidden, Gone, Invalid, Problem, Unavailable
-from apis.reasons import Reason
-from apis.record import Record
-from apis.values import value_class
-from manager.common.pacing import gathered
-from manager.common.source_budget import READING, SourceBudget
-from manager.kube.interfaces import Actor, Resource
-from manager.reconcile.actions.outcome import Outcome
-from manager.reconcile.applying.health import POLL_PERIOD
-from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.state import ParentState
-from policy.kube.timestamps import parse_time
-from policy.memory import MIB
-from policy.plan.decide import Decision, Verb
-from policy.restart.progress import Restart, Stage, after_restart, before_apply, unfinished, with_restart
-from policy.restart.workloads import KINDS, RESTARTER, SELECTOR, restart_patch, title, uses
-from policy.rollout.progress import Phase
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import RESTART_MANAGER, Key, Manifest
+from copyhold.apis.problems import Forbidden, Gone, Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.common.source_budget import READING, SourceBudget
+from copyhold.manager.kube.interfaces import Actor, Resource
+from copyhold.manager.reconcile.actions.outcome import Outcome
+from copyhold.manager.reconcile.applying.health import POLL_PERIOD
+from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.memory import MIB
+from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.restart.progress import Restart, Stage, after_restart, before_apply, unfinished, with_restart
+from copyhold.policy.restart.workloads import KINDS, RESTARTER, SELECTOR, restart_patch, title, uses
+from copyhold.policy.rollout.progress import Phase
 
 WORKLOADS = {kind: Resource("apps", "v1", kind, f"{kind.lower()}s", namespaced=True) for kind in KINDS}
 

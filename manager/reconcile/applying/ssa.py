@@ -4,18 +4,18 @@ from collections.abc import Awaitable, Container, Iterable
 from dataclasses import replace
 from functools import lru_cache
 
-from apis.intent import Identity
-from apis.meta import Manifest, Ref
-from apis.problems import Conflict, Forbidden, Rejected, Stale
-from manager.kube.interfaces import Actor, Applied, Cluster, Resource
-from manager.reconcile.planning.live import read_metadata, resource_of
-from policy.kube.deep_json import encode_json
-from policy.plan.decide import Decision, Owner
-from policy.plan.exception_hooks import exception_hooks_of
-from policy.plan.ownership.precedence import is_restricted, unforceable_conflicts
-from policy.plan.ownership.relocking import relocking_patch
-from policy.plan.writing.apply_body import PreparedApply, to_apply
-from policy.plan.writing.write_options import (
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.problems import Conflict, Forbidden, Rejected, Stale
+from copyhold.manager.kube.interfaces import Actor, Applied, Cluster, Resource
+from copyhold.manager.reconcile.planning.live import read_metadata, resource_of
+from copyhold.policy.kube.deep_json import encode_json
+from copyhold.policy.plan.decide import Decision, Owner
+from copyhold.policy.plan.exception_hooks import exception_hooks_of
+from copyhold.policy.plan.ownership.precedence import is_restricted, unforceable_conflicts
+from copyhold.policy.plan.ownership.relocking import relocking_patch
+from copyhold.policy.plan.writing.apply_body import PreparedApply, to_apply
+from copyhold.policy.plan.writing.write_options import (
     may_release_maps,
     needs_live_object,
     prepare_apply,
@@ -24,12 +24,12 @@ from policy.plan.writing.write_options import (
     rebuilt_entries,
     without_former_controller,
 )
-from policy.ssa.agreement import as_stored, without_managers
-from policy.ssa.entries import entries_of, entries_patch, pinned, pinned_to_uid
-from policy.ssa.merge_lists import Lists, lists_in
-from policy.ssa.origin import forgeable_annotations
-from policy.ssa.ownership import Live, field_manager, observe, pointer, without_finalizer
-from policy.ssa.payload import annotated, identity_only
+from copyhold.policy.ssa.agreement import as_stored, without_managers
+from copyhold.policy.ssa.entries import entries_of, entries_patch, pinned, pinned_to_uid
+from copyhold.policy.ssa.merge_lists import Lists, lists_in
+from copyhold.policy.ssa.origin import forgeable_annotations
+from copyhold.policy.ssa.ownership import Live, field_manager, observe, pointer, without_finalizer
+from copyhold.policy.ssa.payload import annotated, identity_only
 
 
 def actor_for(owner: Owner, decision: Decision | None = None) -> Actor | None:

@@ -2,11 +2,11 @@
 
 from dataclasses import replace
 
-from apis.meta import Manifest
-from apis.problems import Blocked, Invalid, Rejected
-from apis.values import value_class
-from manager.kube.interfaces import Cluster
-from manager.reconcile.applying.ssa import (
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Invalid, Rejected
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.interfaces import Cluster
+from copyhold.manager.reconcile.applying.ssa import (
     actor_for,
     check_unchanged,
     dry_run,
@@ -17,16 +17,16 @@ from manager.reconcile.applying.ssa import (
     send_apply,
     try_read,
 )
-from policy.kube.deep_json import encode_json
-from policy.plan.decide import Decision, Owner
-from policy.plan.ownership.transfers import after_transfer, may_inherit, needs_unowned
-from policy.plan.writing.rejections import lacks_required
-from policy.ssa.entries import UNKNOWN, entries_of, with_entries
-from policy.ssa.field_sets import Fields, fields_of
-from policy.ssa.ownership import entry_of
-from policy.ssa.payload import normalise, payload
-from policy.ssa.simulate import replacement_patch, simulate_apply
-from policy.ssa.transfer import transfer_patch
+from copyhold.policy.kube.deep_json import encode_json
+from copyhold.policy.plan.decide import Decision, Owner
+from copyhold.policy.plan.ownership.transfers import after_transfer, may_inherit, needs_unowned
+from copyhold.policy.plan.writing.rejections import lacks_required
+from copyhold.policy.ssa.entries import UNKNOWN, entries_of, with_entries
+from copyhold.policy.ssa.field_sets import Fields, fields_of
+from copyhold.policy.ssa.ownership import entry_of
+from copyhold.policy.ssa.payload import normalise, payload
+from copyhold.policy.ssa.simulate import replacement_patch, simulate_apply
+from copyhold.policy.ssa.transfer import transfer_patch
 
 
 async def inherit(cluster: Cluster, owner: Owner, decision: Decision) -> Decision:

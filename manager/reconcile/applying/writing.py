@@ -3,26 +3,35 @@
 from collections.abc import Awaitable, Callable
 from dataclasses import replace
 
-from apis.advice import advised
-from apis.meta import Manifest
-from apis.problems import Conflict, Forbidden, QuotaExceeded, Rejected, Stale
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.kube.interfaces import Applied, Cluster
-from manager.kube.permissions import is_allowed_for
-from manager.kube.resources import QUOTAS
-from manager.reconcile.applying.ssa import actor_for, patch, prepare, read, repair_ownership, resource_for, send, try_read
-from manager.reconcile.applying.transfer import inherit
-from manager.reconcile.planning.live import listed
-from policy.kube.quota import fits_instead, may_exceed
-from policy.plan.decide import Decision, Owner, Verb
-from policy.plan.messages.denials import denial_in
-from policy.plan.writing.recreation import changes_role, check_confirmed, check_not_needed, is_secret_copy
-from policy.plan.writing.rejections import leftovers, recreates, take_leftovers_patch, with_remedy
-from policy.plan.writing.write_options import (
+from copyhold.apis.advice import advised
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Conflict, Forbidden, QuotaExceeded, Rejected, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.interfaces import Applied, Cluster
+from copyhold.manager.kube.permissions import is_allowed_for
+from copyhold.manager.kube.resources import QUOTAS
+from copyhold.manager.reconcile.applying.ssa import (
+    actor_for,
+    patch,
+    prepare,
+    read,
+    repair_ownership,
+    resource_for,
+    send,
+    try_read,
+)
+from copyhold.manager.reconcile.applying.transfer import inherit
+from copyhold.manager.reconcile.planning.live import listed
+from copyhold.policy.kube.quota import fits_instead, may_exceed
+from copyhold.policy.plan.decide import Decision, Owner, Verb
+from copyhold.policy.plan.messages.denials import denial_in
+from copyhold.policy.plan.writing.recreation import changes_role, check_confirmed, check_not_needed, is_secret_copy
+from copyhold.policy.plan.writing.rejections import leftovers, recreates, take_leftovers_patch, with_remedy
+from copyhold.policy.plan.writing.write_options import (
     may_have_lost_entry,
 )
-from policy.ssa.payload import payload
+from copyhold.policy.ssa.payload import payload
 
 OBSTACLES = 2
 """The number of failed attempts that one write can recover from: a conflict after lost managedFields, and then a rejection."""

@@ -2,12 +2,12 @@
 
 import orjson
 
-from apis.meta import GROUP, Manifest
-from apis.problems import Forbidden
-from manager.kube.interfaces import Actor, Cluster, Resource
-from manager.kube.permissions import is_allowed_for
-from policy.plan.messages.denials import denial_in
-from policy.ssa.entries import UNKNOWN
+from copyhold.apis.meta import GROUP, Manifest
+from copyhold.apis.problems import Forbidden
+from copyhold.manager.kube.interfaces import Actor, Cluster, Resource
+from copyhold.manager.kube.permissions import is_allowed_for
+from copyhold.policy.plan.messages.denials import denial_in
+from copyhold.policy.ssa.entries import UNKNOWN
 
 
 async def check_creation(cluster: Cluster, resource: Resource, manifest: Manifest, *, actor: Actor, sensitive: bool) -> None:

@@ -2,14 +2,14 @@
 
 from dataclasses import replace
 
-from apis.meta import Key
-from apis.problems import Blocked
-from manager.common.pacing import gathered
-from manager.kube.interfaces import Resource
-from manager.reconcile.planning.live import resource_of
-from manager.reconcile.rendering.sources import Inputs
-from policy.plan.decide import Item
-from policy.plan.sources.feedback import detour_finding, is_detour
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Blocked
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.reconcile.planning.live import resource_of
+from copyhold.manager.reconcile.rendering.sources import Inputs
+from copyhold.policy.plan.decide import Item
+from copyhold.policy.plan.sources.feedback import detour_finding, is_detour
 
 
 async def without_detours(items: list[Item], inputs: Inputs) -> list[Item]:

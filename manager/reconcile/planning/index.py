@@ -22,14 +22,14 @@ from typing import Any
 
 import orjson
 
-from apis.intent import Protection
-from apis.meta import Key, Manifest, older
-from apis.reasons import Reason
-from apis.record import Record
-from policy.kube.jobs import Ending, ending_of
-from policy.ssa.ownership import Holding, Live, summarize
-from policy.ssa.retention import Retention
-from policy.ssa.writers import Writer
+from copyhold.apis.intent import Protection
+from copyhold.apis.meta import Key, Manifest, older
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.policy.kube.jobs import Ending, ending_of
+from copyhold.policy.ssa.ownership import Holding, Live, summarize
+from copyhold.policy.ssa.retention import Retention
+from copyhold.policy.ssa.writers import Writer
 
 ENDINGS = 20_000
 """The number of deleted Jobs whose result is kept. The next reconcile of a Job's parent stores the result."""

@@ -5,19 +5,19 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 from dataclasses import field
 from functools import lru_cache
 
-from apis.kind import Parent
-from apis.meta import Key, Manifest, Ref
-from apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
-from apis.reasons import Reason
-from apis.record import Record
-from apis.values import value_class
-from manager.kube.interfaces import Actor, ClusterReader, Pager, Resource
-from manager.kube.resources import NAMESPACES
-from manager.reconcile.applying.denials import Denials
-from manager.reconcile.planning.index import TargetIndex
-from policy.ssa.ownership import Holding, Live, may_exist, observe
-from policy.ssa.payload import Desired
-from policy.tenancy import Tenancy, terminating
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.interfaces import Actor, ClusterReader, Pager, Resource
+from copyhold.manager.kube.resources import NAMESPACES
+from copyhold.manager.reconcile.applying.denials import Denials
+from copyhold.manager.reconcile.planning.index import TargetIndex
+from copyhold.policy.ssa.ownership import Holding, Live, may_exist, observe
+from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.tenancy import Tenancy, terminating
 
 CreatedBy = Callable[[str, Key], Awaitable[bool]]
 """Whether the parent with this UID has recorded that it created this target."""

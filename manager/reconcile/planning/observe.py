@@ -5,36 +5,36 @@ from dataclasses import replace
 from datetime import datetime
 from functools import partial
 
-from apis.kind import EVERY, Parent, parents
-from apis.meta import Key, Manifest
-from apis.problems import Forbidden, Problem
-from apis.reasons import Reason
-from apis.record import SHARED, Record
-from manager.common.pacing import gathered, paced
-from manager.kube.interfaces import Actor
-from manager.reconcile.planning.live import LiveReader, resource_of
-from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
-from manager.reconcile.planning.succession import with_creators, with_eviction
-from manager.reconcile.planning.unresolved import is_certainly_unwanted
-from manager.reconcile.rendering.desired import Rendering
-from manager.reconcile.rendering.sources import Inputs
-from manager.reconcile.target_hooks import target_hooks_of
-from policy.agenda.batching import is_among
-from policy.plan.decide import Item
-from policy.plan.exception_hooks import with_overrides
-from policy.plan.hooks import hooks_of_kind
-from policy.plan.messages.denials import rbac_argument
-from policy.plan.ownership.peers import Peer, Proof
-from policy.plan.ownership.precedence import possibly_joinable
-from policy.plan.ownership.ranking import ranked
-from policy.plan.ownership.relocking import must_be_unedited, with_edits
-from policy.plan.ownership.returning import may_be_returning, orphans_of, with_return
-from policy.plan.producers.sharers import narrowed
-from policy.record_index import RecordIndex
-from policy.ssa.ownership import Live, observe
-from policy.ssa.payload import Desired
-from policy.tenancy import terminating
-from policy.upgrade.records import orphaning_hooks
+from copyhold.apis.kind import EVERY, Parent, parents
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Forbidden, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED, Record
+from copyhold.manager.common.pacing import gathered, paced
+from copyhold.manager.kube.interfaces import Actor
+from copyhold.manager.reconcile.planning.live import LiveReader, resource_of
+from copyhold.manager.reconcile.planning.plan_context import PlanContext, PlanRequest
+from copyhold.manager.reconcile.planning.succession import with_creators, with_eviction
+from copyhold.manager.reconcile.planning.unresolved import is_certainly_unwanted
+from copyhold.manager.reconcile.rendering.desired import Rendering
+from copyhold.manager.reconcile.rendering.sources import Inputs
+from copyhold.manager.reconcile.target_hooks import target_hooks_of
+from copyhold.policy.agenda.batching import is_among
+from copyhold.policy.plan.decide import Item
+from copyhold.policy.plan.exception_hooks import with_overrides
+from copyhold.policy.plan.hooks import hooks_of_kind
+from copyhold.policy.plan.messages.denials import rbac_argument
+from copyhold.policy.plan.ownership.peers import Peer, Proof
+from copyhold.policy.plan.ownership.precedence import possibly_joinable
+from copyhold.policy.plan.ownership.ranking import ranked
+from copyhold.policy.plan.ownership.relocking import must_be_unedited, with_edits
+from copyhold.policy.plan.ownership.returning import may_be_returning, orphans_of, with_return
+from copyhold.policy.plan.producers.sharers import narrowed
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.ssa.ownership import Live, observe
+from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.tenancy import terminating
+from copyhold.policy.upgrade.records import orphaning_hooks
 
 
 async def observe_targets(

@@ -6,31 +6,31 @@ from dataclasses import replace
 from datetime import datetime
 from itertools import chain, compress
 
-from apis.copyhold.globaltenantresource import KIND as GLOBAL_RESOURCE
-from apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
-from apis.intent import Creation
-from apis.kind import Kind, Parent
-from apis.meta import Key
-from apis.problems import Blocked, Invalid, QuotaExceeded, Stale, Unavailable
-from apis.reasons import Reason
-from manager.common.pacing import gathered, paced
-from manager.kube.interfaces import Actor
-from manager.reconcile.applying.ssa import actor_for
-from manager.reconcile.planning.live import current_resource, read_metadata, resource_of
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.planning.sample import Sample, sample
-from manager.reconcile.rendering.sources import Source
-from policy.account import account
-from policy.kube.conditions import ready_of
-from policy.kube.contents import has_data
-from policy.plan.decide import Decision, Item, Owner, Verb
-from policy.plan.mentions import Mention, Mentions, unit_for
-from policy.plan.order import Plan
-from policy.plan.subjects import Subjects, names_in
-from policy.removal.evidence import Claim
-from policy.ssa.agreement import differences
-from policy.ssa.hand_over import needs_fields
-from policy.ssa.payload import Desired, identity_only, normalise
+from copyhold.apis.copyhold.globaltenantresource import KIND as GLOBAL_RESOURCE
+from copyhold.apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
+from copyhold.apis.intent import Creation
+from copyhold.apis.kind import Kind, Parent
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Blocked, Invalid, QuotaExceeded, Stale, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.common.pacing import gathered, paced
+from copyhold.manager.kube.interfaces import Actor
+from copyhold.manager.reconcile.applying.ssa import actor_for
+from copyhold.manager.reconcile.planning.live import current_resource, read_metadata, resource_of
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.planning.sample import Sample, sample
+from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.policy.account import account
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.kube.contents import has_data
+from copyhold.policy.plan.decide import Decision, Item, Owner, Verb
+from copyhold.policy.plan.mentions import Mention, Mentions, unit_for
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.plan.subjects import Subjects, names_in
+from copyhold.policy.removal.evidence import Claim
+from copyhold.policy.ssa.agreement import differences
+from copyhold.policy.ssa.hand_over import needs_fields
+from copyhold.policy.ssa.payload import Desired, identity_only, normalise
 
 TENANT_SECONDS = 10.0
 """How long one reconcile spends on rendering the parents of tenants."""

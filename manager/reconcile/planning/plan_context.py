@@ -5,27 +5,27 @@ from dataclasses import field
 from datetime import datetime
 from typing import Protocol
 
-from apis import parts
-from apis.intent import NO_GROUP, Group, GroupRef, Intent
-from apis.kind import Parent
-from apis.meta import Key, Manifest, Ref
-from apis.problems import Problem
-from apis.record import Record
-from apis.values import value_class
-from manager.common.plan_memory import PlanMemory
-from manager.common.source_budget import SourceBudget
-from manager.kube.interfaces import ClusterReader
-from manager.reconcile.planning.index import TargetIndex
-from manager.reconcile.planning.live import CreatedBy
-from manager.reconcile.rendering.rendered import RenderedInstance
-from manager.reconcile.rendering.sources import Inputs
-from manager.render.coercion import Schemas
-from manager.render.pool import Renderer
-from policy.account import Accounts
-from policy.plan.order import Plan
-from policy.removal.budget import Pruned
-from policy.settings import ControllerSettings
-from policy.tenancy import Tenancy, Unit, reserved_namespaces
+from copyhold.apis import parts
+from copyhold.apis.intent import NO_GROUP, Group, GroupRef, Intent
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.problems import Problem
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.manager.common.plan_memory import PlanMemory
+from copyhold.manager.common.source_budget import SourceBudget
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.reconcile.planning.index import TargetIndex
+from copyhold.manager.reconcile.planning.live import CreatedBy
+from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
+from copyhold.manager.reconcile.rendering.sources import Inputs
+from copyhold.manager.render.coercion import Schemas
+from copyhold.manager.render.pool import Renderer
+from copyhold.policy.account import Accounts
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.removal.budget import Pruned
+from copyhold.policy.settings import ControllerSettings
+from copyhold.policy.tenancy import Tenancy, Unit, reserved_namespaces
 
 NO_UNIT = "-"
 """A name that no unit has. A partial reconcile of it only updates the hints and the progress in the status."""

@@ -4,53 +4,53 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import field, replace
 from datetime import datetime
 
-from apis.intent import CALLER, Identity, Intent
-from apis.kind import Parent
-from apis.meta import Key
-from apis.parts import is_part, item_key, split_part
-from apis.problems import Invalid, Problem
-from apis.record import Record
-from apis.values import value_class
-from manager.common.pacing import paced
-from manager.kube.interfaces import Actor, Resource
-from manager.reconcile.planning.detours import without_detours
-from manager.reconcile.planning.live import resource_of
-from manager.reconcile.planning.observe import observe_records, observe_targets
-from manager.reconcile.planning.peers import Peers
-from manager.reconcile.planning.plan_context import Dependencies, PlanContext, PlanRequest, UnitProblem, frozen_units
-from manager.reconcile.planning.unresolved import unresolved_shared, with_sharers
-from manager.reconcile.planning.withheld import withheld_bindings
-from manager.reconcile.rendering.desired import Rendering, render
-from manager.reconcile.rendering.rendered import RenderedInstance
-from manager.reconcile.rendering.sources import Inputs, Reads, Source, SourceReader
-from manager.reconcile.target_hooks import target_hooks_of
-from policy.account import Accounts, account, named_account
-from policy.accounts_namespace import taken_refusal
-from policy.agenda.batching import concerns_others
-from policy.kube.contents import has_data
-from policy.plan.changes import numbered
-from policy.plan.decide import Decision, Item, Owner, decide
-from policy.plan.deletion import blocked_by
-from policy.plan.dependencies import check_dependencies
-from policy.plan.for_each.item_edits import ItemDigests, selection_digests, with_item_edits
-from policy.plan.for_each.requested_namespaces import outside_foreign_namespaces
-from policy.plan.gate import Open, gate
-from policy.plan.groups import CurrentGroups
-from policy.plan.messages.bindings import literal_roles
-from policy.plan.messages.denials import rbac_argument
-from policy.plan.messages.hints import Finding, ScopeHints, scope_hints
-from policy.plan.order import Plan, in_apply_order
-from policy.plan.ownership.restore import await_restore, is_restored, origin_title
-from policy.plan.producers.departure import departures
-from policy.plan.producers.doubt import may_be_kept_elsewhere, may_change_unit
-from policy.plan.sources.merge_guards import guarded
-from policy.plan.writing.apply_condition import uses_now
-from policy.plan.writing.cleaned_up import unless_cleaned_up
-from policy.plan.writing.cordon import cordon, unless_cordoned
-from policy.record_index import RecordIndex, indexed
-from policy.removal.budget import within_budget
-from policy.tenancy import Selection, Tenancy, Unit, select, terminating
-from policy.upgrade.parents import closed_namespaces, kept_departures, stalled_at_upgrade, stays_closed
+from copyhold.apis.intent import CALLER, Identity, Intent
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.apis.parts import is_part, item_key, split_part
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.manager.common.pacing import paced
+from copyhold.manager.kube.interfaces import Actor, Resource
+from copyhold.manager.reconcile.planning.detours import without_detours
+from copyhold.manager.reconcile.planning.live import resource_of
+from copyhold.manager.reconcile.planning.observe import observe_records, observe_targets
+from copyhold.manager.reconcile.planning.peers import Peers
+from copyhold.manager.reconcile.planning.plan_context import Dependencies, PlanContext, PlanRequest, UnitProblem, frozen_units
+from copyhold.manager.reconcile.planning.unresolved import unresolved_shared, with_sharers
+from copyhold.manager.reconcile.planning.withheld import withheld_bindings
+from copyhold.manager.reconcile.rendering.desired import Rendering, render
+from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
+from copyhold.manager.reconcile.rendering.sources import Inputs, Reads, Source, SourceReader
+from copyhold.manager.reconcile.target_hooks import target_hooks_of
+from copyhold.policy.account import Accounts, account, named_account
+from copyhold.policy.accounts_namespace import taken_refusal
+from copyhold.policy.agenda.batching import concerns_others
+from copyhold.policy.kube.contents import has_data
+from copyhold.policy.plan.changes import numbered
+from copyhold.policy.plan.decide import Decision, Item, Owner, decide
+from copyhold.policy.plan.deletion import blocked_by
+from copyhold.policy.plan.dependencies import check_dependencies
+from copyhold.policy.plan.for_each.item_edits import ItemDigests, selection_digests, with_item_edits
+from copyhold.policy.plan.for_each.requested_namespaces import outside_foreign_namespaces
+from copyhold.policy.plan.gate import Open, gate
+from copyhold.policy.plan.groups import CurrentGroups
+from copyhold.policy.plan.messages.bindings import literal_roles
+from copyhold.policy.plan.messages.denials import rbac_argument
+from copyhold.policy.plan.messages.hints import Finding, ScopeHints, scope_hints
+from copyhold.policy.plan.order import Plan, in_apply_order
+from copyhold.policy.plan.ownership.restore import await_restore, is_restored, origin_title
+from copyhold.policy.plan.producers.departure import departures
+from copyhold.policy.plan.producers.doubt import may_be_kept_elsewhere, may_change_unit
+from copyhold.policy.plan.sources.merge_guards import guarded
+from copyhold.policy.plan.writing.apply_condition import uses_now
+from copyhold.policy.plan.writing.cleaned_up import unless_cleaned_up
+from copyhold.policy.plan.writing.cordon import cordon, unless_cordoned
+from copyhold.policy.record_index import RecordIndex, indexed
+from copyhold.policy.removal.budget import within_budget
+from copyhold.policy.tenancy import Selection, Tenancy, Unit, select, terminating
+from copyhold.policy.upgrade.parents import closed_namespaces, kept_departures, stalled_at_upgrade, stays_closed
 
 CONDITION_PERIOD = 60.0
 """Seconds after which a condition that uses `now` is evaluated again."""

@@ -4,24 +4,24 @@ from collections.abc import Callable, Sequence, Set
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 
-from apis.intent import Group, Intent, NameFilter
-from apis.kind import Parent
-from apis.meta import Key
-from apis.parts import item_key
-from apis.problems import Problem
-from apis.reasons import Reason
-from manager.common.pacing import paced
-from manager.kube.interfaces import Actor
-from manager.reconcile.planning.plan_context import PlanContext, UnitProblem, frozen_units
-from manager.reconcile.rendering.desired import render
-from manager.reconcile.rendering.sources import Inputs, Reads, Source
-from policy.account import account
-from policy.plan.decide import Owner
-from policy.plan.mentions import unit_for
-from policy.plan.order import distinct
-from policy.plan.producers.recorded import can_reach
-from policy.ssa.payload import Desired
-from policy.tenancy import Unit, select
+from copyhold.apis.intent import Group, Intent, NameFilter
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.apis.parts import item_key
+from copyhold.apis.problems import Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.common.pacing import paced
+from copyhold.manager.kube.interfaces import Actor
+from copyhold.manager.reconcile.planning.plan_context import PlanContext, UnitProblem, frozen_units
+from copyhold.manager.reconcile.rendering.desired import render
+from copyhold.manager.reconcile.rendering.sources import Inputs, Reads, Source
+from copyhold.policy.account import account
+from copyhold.policy.plan.decide import Owner
+from copyhold.policy.plan.mentions import unit_for
+from copyhold.policy.plan.order import distinct
+from copyhold.policy.plan.producers.recorded import can_reach
+from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.tenancy import Unit, select
 
 UNITS = 100
 """The number of units that are rendered at a time."""

@@ -2,14 +2,14 @@
 
 from collections.abc import Iterable
 
-from apis.kind import Parent
-from apis.meta import Key
-from manager.reconcile.planning.plan_context import PlanContext
-from policy.plan.decide import Item
-from policy.plan.ownership.peers import Proof
-from policy.plan.ownership.precedence import may_be_evicted
-from policy.plan.ownership.selected_names import creators_to_check, with_creator
-from policy.ssa.ownership import Holding
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.policy.plan.decide import Item
+from copyhold.policy.plan.ownership.peers import Proof
+from copyhold.policy.plan.ownership.precedence import may_be_evicted
+from copyhold.policy.plan.ownership.selected_names import creators_to_check, with_creator
+from copyhold.policy.ssa.ownership import Holding
 
 
 async def with_transfer(plan_ctx: PlanContext, parent: Parent, item: Item) -> Item:

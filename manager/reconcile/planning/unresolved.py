@@ -3,20 +3,20 @@
 from collections.abc import Callable, Set
 from dataclasses import replace
 
-from apis.intent import Intent, ScopeKind
-from apis.meta import Key
-from apis.record import SHARED, Record
-from manager.reconcile.rendering.desired import Rendering
-from policy.agenda.batching import as_shared
-from policy.kube.contents import has_data, is_access
-from policy.plan.for_each.items import has_failed_item
-from policy.plan.producers.departure import has_left_tenant
-from policy.plan.producers.doubt import Failures, may_change_unit
-from policy.plan.producers.recorded import Producer, is_shared
-from policy.plan.producers.sharers import failed_beside, rendered_list
-from policy.record_index import RecordIndex
-from policy.ssa.payload import Desired
-from policy.tenancy import WITH_TENANTS, Tenancy, lacks_tenant
+from copyhold.apis.intent import Intent, ScopeKind
+from copyhold.apis.meta import Key
+from copyhold.apis.record import SHARED, Record
+from copyhold.manager.reconcile.rendering.desired import Rendering
+from copyhold.policy.agenda.batching import as_shared
+from copyhold.policy.kube.contents import has_data, is_access
+from copyhold.policy.plan.for_each.items import has_failed_item
+from copyhold.policy.plan.producers.departure import has_left_tenant
+from copyhold.policy.plan.producers.doubt import Failures, may_change_unit
+from copyhold.policy.plan.producers.recorded import Producer, is_shared
+from copyhold.policy.plan.producers.sharers import failed_beside, rendered_list
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.tenancy import WITH_TENANTS, Tenancy, lacks_tenant
 
 
 def is_certainly_unwanted(rendering: Rendering, intent: Intent, world: Tenancy, record: Record) -> bool:

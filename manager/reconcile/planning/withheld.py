@@ -3,22 +3,22 @@
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
-from apis.meta import Key
-from apis.parts import digest_of_item, listed_digests
-from apis.reasons import Reason
-from apis.record import PendingChange, Record
-from manager.reconcile.planning.observe import observe_records
-from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
-from manager.reconcile.planning.unresolved import is_certainly_unwanted
-from manager.reconcile.rendering.desired import Rendering
-from manager.reconcile.rendering.sources import Inputs
-from policy.kube.contents import is_binding
-from policy.plan.changes import with_change
-from policy.plan.decide import Decision, Item, Verb
-from policy.plan.for_each.items import has_rendered, may_belong_to
-from policy.plan.subjects import names_in
-from policy.plan.writing.cordon import unless_cordoned
-from policy.ssa.payload import Desired
+from copyhold.apis.meta import Key
+from copyhold.apis.parts import digest_of_item, listed_digests
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import PendingChange, Record
+from copyhold.manager.reconcile.planning.observe import observe_records
+from copyhold.manager.reconcile.planning.plan_context import PlanContext, PlanRequest
+from copyhold.manager.reconcile.planning.unresolved import is_certainly_unwanted
+from copyhold.manager.reconcile.rendering.desired import Rendering
+from copyhold.manager.reconcile.rendering.sources import Inputs
+from copyhold.policy.kube.contents import is_binding
+from copyhold.policy.plan.changes import with_change
+from copyhold.policy.plan.decide import Decision, Item, Verb
+from copyhold.policy.plan.for_each.items import has_rendered, may_belong_to
+from copyhold.policy.plan.subjects import names_in
+from copyhold.policy.plan.writing.cordon import unless_cordoned
+from copyhold.policy.ssa.payload import Desired
 
 
 async def withheld_bindings(

@@ -4,14 +4,14 @@ from collections.abc import Iterable
 from contextlib import suppress
 from functools import partial
 
-from apis.meta import PARENT_PREFIX, Key, Manifest, Ref
-from apis.problems import Forbidden
-from manager.common.pacing import gathered
-from manager.kube.interfaces import ClusterReader
-from manager.reconcile.applying.ssa import actor_for, resource_for
-from manager.reconcile.planning.live import listed
-from policy.plan.decide import Decision, Owner
-from policy.plan.subjects import Subjects, subjects_of
+from copyhold.apis.meta import PARENT_PREFIX, Key, Manifest, Ref
+from copyhold.apis.problems import Forbidden
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.reconcile.applying.ssa import actor_for, resource_for
+from copyhold.manager.reconcile.planning.live import listed
+from copyhold.policy.plan.decide import Decision, Owner
+from copyhold.policy.plan.subjects import Subjects, subjects_of
 
 FEW_BINDINGS = 20
 """Up to this number of bindings are read by name."""

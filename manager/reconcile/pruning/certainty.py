@@ -3,18 +3,18 @@
 from datetime import datetime
 from functools import partial
 
-from apis.intent import ScopeKind
-from apis.kind import Parent
-from apis.meta import Key
-from apis.parts import item_key
-from apis.record import SHARED, Record
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.planning.sample import sample
-from policy.kube.contents import has_data
-from policy.plan.mentions import unit_for
-from policy.plan.order import Plan
-from policy.plan.producers.departure import departures
-from policy.tenancy import Tenancy, Unit
+from copyhold.apis.intent import ScopeKind
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.apis.parts import item_key
+from copyhold.apis.record import SHARED, Record
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.planning.sample import sample
+from copyhold.policy.kube.contents import has_data
+from copyhold.policy.plan.mentions import unit_for
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.plan.producers.departure import departures
+from copyhold.policy.tenancy import Tenancy, Unit
 
 
 async def confirm_removals(

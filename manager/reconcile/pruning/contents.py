@@ -4,20 +4,20 @@ from collections.abc import Iterable, Mapping, Set
 from contextlib import suppress
 from datetime import datetime
 
-from apis.kind import Parent
-from apis.meta import MANAGED, ORPHANED, Key, Manifest, Ref
-from apis.problems import Forbidden, Gone
-from apis.record import Record
-from manager.common.pacing import gathered, paced
-from manager.kube.interfaces import Actor, ClusterReader, Resource
-from manager.reconcile.planning.live import listed
-from manager.reconcile.planning.peers import Peers
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.pruning.orphans import match_orphans
-from policy.kube.contents import CRD
-from policy.record_index import RecordIndex
-from policy.removal.confirm_settings import ConfirmSettings
-from policy.removal.containers import (
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import MANAGED, ORPHANED, Key, Manifest, Ref
+from copyhold.apis.problems import Forbidden, Gone
+from copyhold.apis.record import Record
+from copyhold.manager.common.pacing import gathered, paced
+from copyhold.manager.kube.interfaces import Actor, ClusterReader, Resource
+from copyhold.manager.reconcile.planning.live import listed
+from copyhold.manager.reconcile.planning.peers import Peers
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.pruning.orphans import match_orphans
+from copyhold.policy.kube.contents import CRD
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.removal.confirm_settings import ConfirmSettings
+from copyhold.policy.removal.containers import (
     NAMESPACE,
     Content,
     Stay,
@@ -27,8 +27,8 @@ from policy.removal.containers import (
     why_other_stays,
     why_unrecorded_stays,
 )
-from policy.ssa.ownership import observe
-from policy.tenancy import labels_of
+from copyhold.policy.ssa.ownership import observe
+from copyhold.policy.tenancy import labels_of
 
 FEW_NAMESPACES = 4
 """Up to this number of namespaces are listed one by one."""

@@ -3,19 +3,19 @@
 from collections.abc import Iterable, Mapping, Set
 from contextlib import suppress
 
-from apis.meta import PARENT_PREFIX, Key, Ref
-from apis.problems import Forbidden, Gone, Problem
-from apis.record import Record
-from manager.common.pacing import gathered, paced
-from manager.kube.interfaces import ClusterReader
-from manager.reconcile.applying.ssa import actor_for
-from manager.reconcile.planning.live import listed, read_metadata, resource_of
-from manager.reconcile.pruning.contents import recorded_in
-from policy.plan.decision import Owner, Verb
-from policy.plan.order import Plan
-from policy.removal.containers import NAMESPACE
-from policy.removal.dependents import Owners, dependents_by_owner, must_stay, owners_of, references_in
-from policy.removal.evidence import References
+from copyhold.apis.meta import PARENT_PREFIX, Key, Ref
+from copyhold.apis.problems import Forbidden, Gone, Problem
+from copyhold.apis.record import Record
+from copyhold.manager.common.pacing import gathered, paced
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.reconcile.applying.ssa import actor_for
+from copyhold.manager.reconcile.planning.live import listed, read_metadata, resource_of
+from copyhold.manager.reconcile.pruning.contents import recorded_in
+from copyhold.policy.plan.decision import Owner, Verb
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.removal.containers import NAMESPACE
+from copyhold.policy.removal.dependents import Owners, dependents_by_owner, must_stay, owners_of, references_in
+from copyhold.policy.removal.evidence import References
 
 FEW_TARGETS = 20
 """Up to this number of targets are read by name."""

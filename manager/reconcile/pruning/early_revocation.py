@@ -9,37 +9,37 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field, replace
 
-from apis.intent import Intent
-from apis.meta import Key
-from apis.problems import Problem
-from apis.reasons import Reason
-from apis.record import SHARED, PendingChange, Record
-from manager.common.logs import logger
-from manager.common.plan_memory import PlanMemory
-from manager.reconcile.actions.outcome import Stopped, never
-from manager.reconcile.applying.apply import Save, unsaved
-from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.interruption import Interruption
-from manager.reconcile.planning.plan_context import PlanRequest, UnitProblem
-from manager.reconcile.planning.planner import owner_of, plan_units, propose_nothing, with_item_changes
-from manager.reconcile.pruning.prune import Pruning, record_choices, remaining_bindings
-from manager.reconcile.pruning.revocation import replacements_in, revoke, unfinished_bindings, unrendered_bindings
-from manager.reconcile.rendering.sources import Reads
-from manager.reconcile.rollouts.waves import Waves
-from manager.reconcile.selection import all_units
-from manager.reconcile.state import ParentState
-from manager.reconcile.storage.packed import unpacked
-from manager.transport.client import REVOKING
-from policy.agenda.batching import forecast_size
-from policy.kube.contents import is_binding
-from policy.plan.changes import with_change, withdrawal
-from policy.plan.decide import Decision, Owner, Verb
-from policy.plan.order import Plan
-from policy.plan.producers.departure import departures
-from policy.removal.access import Unfinished
-from policy.removal.budget import within_budget
-from policy.removal.evidence import Applies
-from policy.tenancy import Tenancy
+from copyhold.apis.intent import Intent
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED, PendingChange, Record
+from copyhold.manager.common.logs import logger
+from copyhold.manager.common.plan_memory import PlanMemory
+from copyhold.manager.reconcile.actions.outcome import Stopped, never
+from copyhold.manager.reconcile.applying.apply import Save, unsaved
+from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.interruption import Interruption
+from copyhold.manager.reconcile.planning.plan_context import PlanRequest, UnitProblem
+from copyhold.manager.reconcile.planning.planner import owner_of, plan_units, propose_nothing, with_item_changes
+from copyhold.manager.reconcile.pruning.prune import Pruning, record_choices, remaining_bindings
+from copyhold.manager.reconcile.pruning.revocation import replacements_in, revoke, unfinished_bindings, unrendered_bindings
+from copyhold.manager.reconcile.rendering.sources import Reads
+from copyhold.manager.reconcile.rollouts.waves import Waves
+from copyhold.manager.reconcile.selection import all_units
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.storage.packed import unpacked
+from copyhold.manager.transport.client import REVOKING
+from copyhold.policy.agenda.batching import forecast_size
+from copyhold.policy.kube.contents import is_binding
+from copyhold.policy.plan.changes import with_change, withdrawal
+from copyhold.policy.plan.decide import Decision, Owner, Verb
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.plan.producers.departure import departures
+from copyhold.policy.removal.access import Unfinished
+from copyhold.policy.removal.budget import within_budget
+from copyhold.policy.removal.evidence import Applies
+from copyhold.policy.tenancy import Tenancy
 
 SLOW = 20.0
 """Seconds after which withdrawn access no longer waits for a running or a queued reconcile."""

@@ -6,28 +6,28 @@ from dataclasses import replace
 from datetime import datetime
 from typing import NamedTuple
 
-from apis.intent import Deletion
-from apis.meta import Key
-from apis.problems import Forbidden, Problem
-from apis.record import Record
-from manager.kube.resources import CRDS
-from manager.reconcile.applying.ssa import actor_for
-from manager.reconcile.planning.live import read_metadata
-from manager.reconcile.planning.peers import Peers
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.pruning.bindings import read_subjects
-from manager.reconcile.pruning.contents import OtherContents, recorded_in
-from manager.reconcile.pruning.dependents import read_references
-from manager.reconcile.rendering.sources import Source
-from policy.kube.contents import is_binding
-from policy.plan.decide import Owner, Verb
-from policy.plan.order import Plan
-from policy.removal.confirm_settings import ConfirmSettings
-from policy.removal.containers import NAMESPACE, Content, Stay, containers_of, creators, is_searched, why_own_stays
-from policy.removal.data import deletes_container
-from policy.removal.evidence import Applies, Evidence, InventoryView
-from policy.removal.gates import GATES, Gate, Read, judge
-from policy.tenancy import terminating
+from copyhold.apis.intent import Deletion
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Forbidden, Problem
+from copyhold.apis.record import Record
+from copyhold.manager.kube.resources import CRDS
+from copyhold.manager.reconcile.applying.ssa import actor_for
+from copyhold.manager.reconcile.planning.live import read_metadata
+from copyhold.manager.reconcile.planning.peers import Peers
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.pruning.bindings import read_subjects
+from copyhold.manager.reconcile.pruning.contents import OtherContents, recorded_in
+from copyhold.manager.reconcile.pruning.dependents import read_references
+from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.policy.kube.contents import is_binding
+from copyhold.policy.plan.decide import Owner, Verb
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.removal.confirm_settings import ConfirmSettings
+from copyhold.policy.removal.containers import NAMESPACE, Content, Stay, containers_of, creators, is_searched, why_own_stays
+from copyhold.policy.removal.data import deletes_container
+from copyhold.policy.removal.evidence import Applies, Evidence, InventoryView
+from copyhold.policy.removal.gates import GATES, Gate, Read, judge
+from copyhold.policy.tenancy import terminating
 
 
 class Judged(NamedTuple):

@@ -6,28 +6,28 @@ from datetime import timedelta
 from functools import partial
 from typing import Protocol
 
-from apis.intent import Deletion
-from apis.kind import Parent
-from apis.problems import Problem
-from apis.reasons import Reason
-from apis.record import Record
-from manager.common.logs import logger
-from manager.kube.resources import SERVICE_ACCOUNTS
-from manager.reconcile.applying.apply import finish, unsaved
-from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.hooks import Hooks, Prune
-from manager.reconcile.planning.plan_context import PlanRequest
-from manager.reconcile.planning.planner import propose_nothing
-from manager.reconcile.pruning.prune import poll_removals, record_choices
-from manager.reconcile.state import WHOLE, ParentState
-from policy.kube.timestamps import format_time, parse_time
-from policy.plan.deletion import ORPHANING
-from policy.plan.messages.denials import see_rbac
-from policy.plan.messages.failures import some
-from policy.plan.writing.cordon import cordon
-from policy.removal.cleanup import describe, release_command
-from policy.removal.confirmations import confirmed_records
-from policy.removal.evidence import leaves_data
+from copyhold.apis.intent import Deletion
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.manager.common.logs import logger
+from copyhold.manager.kube.resources import SERVICE_ACCOUNTS
+from copyhold.manager.reconcile.applying.apply import finish, unsaved
+from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.hooks import Hooks, Prune
+from copyhold.manager.reconcile.planning.plan_context import PlanRequest
+from copyhold.manager.reconcile.planning.planner import propose_nothing
+from copyhold.manager.reconcile.pruning.prune import poll_removals, record_choices
+from copyhold.manager.reconcile.state import WHOLE, ParentState
+from copyhold.policy.kube.timestamps import format_time, parse_time
+from copyhold.policy.plan.deletion import ORPHANING
+from copyhold.policy.plan.messages.denials import see_rbac
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.plan.writing.cordon import cordon
+from copyhold.policy.removal.cleanup import describe, release_command
+from copyhold.policy.removal.confirmations import confirmed_records
+from copyhold.policy.removal.evidence import leaves_data
 
 FINALIZER_WAIT = 60.0
 """Seconds for which a parent that leaves its data behind waits for the finalizers of its deleted targets."""

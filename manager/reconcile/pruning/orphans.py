@@ -3,18 +3,18 @@
 from collections.abc import Mapping
 from datetime import datetime
 
-from apis.intent import Deletion
-from apis.kind import Parent
-from apis.meta import Key
-from apis.problems import Invalid
-from apis.record import Record
-from manager.common.pacing import paced
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.planning.sample import sample
-from policy.kube.contents import is_binding
-from policy.plan.mentions import Mention, Mentions
-from policy.plan.producers.departure import departures
-from policy.removal.orphaning import KEPT_AFTER_ERROR, KEPT_AS_AMBIGUOUS, guess, orphan_groups
+from copyhold.apis.intent import Deletion
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Invalid
+from copyhold.apis.record import Record
+from copyhold.manager.common.pacing import paced
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.planning.sample import sample
+from copyhold.policy.kube.contents import is_binding
+from copyhold.policy.plan.mentions import Mention, Mentions
+from copyhold.policy.plan.producers.departure import departures
+from copyhold.policy.removal.orphaning import KEPT_AFTER_ERROR, KEPT_AS_AMBIGUOUS, guess, orphan_groups
 
 
 async def match_orphans(

@@ -3,33 +3,33 @@
 from collections.abc import Callable
 from dataclasses import field, replace
 
-from apis.kind import Parent
-from apis.meta import Key, older
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.reconcile.actions.outcome import Stopped, never
-from manager.reconcile.applying.apply import ApplyHooks, Save, apply_plan, unit_of
-from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.planning.live import read_parent
-from manager.reconcile.planning.plan_context import PlanRequest
-from manager.reconcile.planning.planner import propose_nothing
-from manager.reconcile.pruning.certainty import confirm_removals
-from manager.reconcile.pruning.evidence import Judged, gather, pass_gates
-from manager.reconcile.pruning.orphans import match_orphans
-from manager.reconcile.pruning.revocation import revoke
-from manager.reconcile.state import WHOLE, ParentState
-from policy.kube.contents import is_binding
-from policy.plan.decide import Decision
-from policy.plan.order import Plan
-from policy.removal.access import Unfinished
-from policy.removal.confirmations import confirmed_records, is_confirmed
-from policy.removal.containers import is_container
-from policy.removal.evidence import NO_APPLIES, Applies, Evidence
-from policy.removal.gates import BEFORE_READS, judge
-from policy.removal.handover import SHORT_WAIT, needs_poll
-from policy.removal.orphaning import orphan_groups
-from policy.removal.timing import source_deadline
-from policy.tenancy import Tenancy
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, older
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.reconcile.actions.outcome import Stopped, never
+from copyhold.manager.reconcile.applying.apply import ApplyHooks, Save, apply_plan, unit_of
+from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.planning.live import read_parent
+from copyhold.manager.reconcile.planning.plan_context import PlanRequest
+from copyhold.manager.reconcile.planning.planner import propose_nothing
+from copyhold.manager.reconcile.pruning.certainty import confirm_removals
+from copyhold.manager.reconcile.pruning.evidence import Judged, gather, pass_gates
+from copyhold.manager.reconcile.pruning.orphans import match_orphans
+from copyhold.manager.reconcile.pruning.revocation import revoke
+from copyhold.manager.reconcile.state import WHOLE, ParentState
+from copyhold.policy.kube.contents import is_binding
+from copyhold.policy.plan.decide import Decision
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.removal.access import Unfinished
+from copyhold.policy.removal.confirmations import confirmed_records, is_confirmed
+from copyhold.policy.removal.containers import is_container
+from copyhold.policy.removal.evidence import NO_APPLIES, Applies, Evidence
+from copyhold.policy.removal.gates import BEFORE_READS, judge
+from copyhold.policy.removal.handover import SHORT_WAIT, needs_poll
+from copyhold.policy.removal.orphaning import orphan_groups
+from copyhold.policy.removal.timing import source_deadline
+from copyhold.policy.tenancy import Tenancy
 
 OUTDATED_DELAY = 1.0
 """Seconds until the next reconcile, if a watch has not delivered the latest change yet."""

@@ -6,25 +6,25 @@ from dataclasses import replace
 
 import orjson
 
-from apis.kind import Parent
-from apis.meta import Key, Manifest
-from apis.problems import Forbidden, ImpersonationDenied, Invalid, Problem, Stale
-from apis.reasons import Reason
-from apis.record import Record
-from manager.common.logs import logger
-from manager.common.pacing import gathered
-from manager.reconcile.applying.ssa import actor_for, proof_for, resource_for
-from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.planning.peers import Peers
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.planning.planner import Proposal
-from manager.reconcile.pruning.bindings import read_binding, read_subjects
-from manager.reconcile.state import WHOLE, ParentState
-from policy.kube.contents import is_binding
-from policy.plan.decide import PRUNES, Decision, Item, Owner, Verb
-from policy.plan.messages.failures import some
-from policy.plan.producers.departure import departures
-from policy.plan.subjects import (
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Forbidden, ImpersonationDenied, Invalid, Problem, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.manager.common.logs import logger
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.reconcile.applying.ssa import actor_for, proof_for, resource_for
+from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.planning.peers import Peers
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.planning.planner import Proposal
+from copyhold.manager.reconcile.pruning.bindings import read_binding, read_subjects
+from copyhold.manager.reconcile.state import WHOLE, ParentState
+from copyhold.policy.kube.contents import is_binding
+from copyhold.policy.plan.decide import PRUNES, Decision, Item, Owner, Verb
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.plan.producers.departure import departures
+from copyhold.policy.plan.subjects import (
     EDITOR,
     Person,
     Replacements,
@@ -36,11 +36,11 @@ from policy.plan.subjects import (
     subjects_of,
     without_people,
 )
-from policy.removal.access import AccessRule, Revocation, Unfinished, Verdict, is_unapplied
-from policy.removal.handover import SHORT_WAIT
-from policy.removal.reserved import Reservations
-from policy.ssa.ownership import field_manager, observe
-from policy.ssa.payload import digest_of
+from copyhold.policy.removal.access import AccessRule, Revocation, Unfinished, Verdict, is_unapplied
+from copyhold.policy.removal.handover import SHORT_WAIT
+from copyhold.policy.removal.reserved import Reservations
+from copyhold.policy.ssa.ownership import field_manager, observe
+from copyhold.policy.ssa.payload import digest_of
 
 
 def unfinished_bindings(proposal: Proposal) -> list[Decision]:

@@ -3,13 +3,13 @@
 from collections import defaultdict
 from sys import intern
 
-from apis.intent import GroupRef
-from apis.meta import Manifest
-from apis.parts import part
-from apis.record import SHARED_SOURCES, Record
-from manager.reconcile.rendering.subject import Purpose, Subject
-from policy.plan.groups import content_digest
-from policy.ssa.payload import digest_of
+from copyhold.apis.intent import GroupRef
+from copyhold.apis.meta import Manifest
+from copyhold.apis.parts import part
+from copyhold.apis.record import SHARED_SOURCES, Record
+from copyhold.manager.reconcile.rendering.subject import Purpose, Subject
+from copyhold.policy.plan.groups import content_digest
+from copyhold.policy.ssa.payload import digest_of
 
 
 class Bases:

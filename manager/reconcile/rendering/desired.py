@@ -7,39 +7,39 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime
 from itertools import chain, groupby
 
-from apis.intent import NO_GROUP, Group, GroupRef, Intent
-from apis.meta import Key, Ref
-from apis.parts import part
-from apis.problems import Invalid, Problem
-from apis.reasons import Reason
-from apis.record import Record
-from manager.common.pacing import gathered, paced
-from manager.kube.interfaces import ClusterReader
-from manager.reconcile.planning.live import read_metadata, resource_of
-from manager.reconcile.planning.plan_context import PlanContext, UnitProblem
-from manager.reconcile.rendering.jobs import Jobs, Origin
-from manager.reconcile.rendering.rendered import RenderedInstance
-from manager.reconcile.rendering.sources import Inputs
-from manager.reconcile.rendering.subject import Subject
-from manager.render.documents import Document, Documents, Job
-from policy.accounts_namespace import check_outside
-from policy.agenda.batching import lists_own_namespace, units_per_step
-from policy.plan.decide import Owner
-from policy.plan.for_each.items import check_namespace, data_left_behind
-from policy.plan.for_each.whole_items import whole_items
-from policy.plan.groups import group_refs
-from policy.plan.messages.hints import template_finding, warning_finding
-from policy.plan.order import distinct
-from policy.plan.ownership.selected_names import is_selected
-from policy.plan.placement import KindInfo, Place, check_document, place
-from policy.plan.producers.doubt import Failures
-from policy.plan.producers.failed_items import FailedItems
-from policy.plan.sources.feedback import independent_targets
-from policy.removal.budget import is_blocked
-from policy.ssa.lineage import NO_LINEAGE, Lineage
-from policy.ssa.ownership import Live
-from policy.ssa.payload import Desired
-from policy.tenancy import BY_NAMESPACE, Tenancy, Unit, serves
+from copyhold.apis.intent import NO_GROUP, Group, GroupRef, Intent
+from copyhold.apis.meta import Key, Ref
+from copyhold.apis.parts import part
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.manager.common.pacing import gathered, paced
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.reconcile.planning.live import read_metadata, resource_of
+from copyhold.manager.reconcile.planning.plan_context import PlanContext, UnitProblem
+from copyhold.manager.reconcile.rendering.jobs import Jobs, Origin
+from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
+from copyhold.manager.reconcile.rendering.sources import Inputs
+from copyhold.manager.reconcile.rendering.subject import Subject
+from copyhold.manager.render.documents import Document, Documents, Job
+from copyhold.policy.accounts_namespace import check_outside
+from copyhold.policy.agenda.batching import lists_own_namespace, units_per_step
+from copyhold.policy.plan.decide import Owner
+from copyhold.policy.plan.for_each.items import check_namespace, data_left_behind
+from copyhold.policy.plan.for_each.whole_items import whole_items
+from copyhold.policy.plan.groups import group_refs
+from copyhold.policy.plan.messages.hints import template_finding, warning_finding
+from copyhold.policy.plan.order import distinct
+from copyhold.policy.plan.ownership.selected_names import is_selected
+from copyhold.policy.plan.placement import KindInfo, Place, check_document, place
+from copyhold.policy.plan.producers.doubt import Failures
+from copyhold.policy.plan.producers.failed_items import FailedItems
+from copyhold.policy.plan.sources.feedback import independent_targets
+from copyhold.policy.removal.budget import is_blocked
+from copyhold.policy.ssa.lineage import NO_LINEAGE, Lineage
+from copyhold.policy.ssa.ownership import Live
+from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.tenancy import BY_NAMESPACE, Tenancy, Unit, serves
 
 Answer = RenderedInstance | list[Document] | Problem
 """The result of rendering one group for one unit or item."""

@@ -7,24 +7,24 @@ from functools import reduce
 from itertools import chain
 from typing import NamedTuple
 
-from apis.intent import Engine, Query
-from apis.meta import Key, Manifest, Ref, split_api_version
-from apis.parts import part
-from apis.problems import Problem
-from manager.common.pacing import gathered
-from manager.common.plan_memory import reserve
-from manager.reconcile.rendering.sources import Inputs
-from manager.reconcile.rendering.subject import Purpose, Subject
-from manager.render.documents import Copy, Job, visible
-from manager.render.requests import query_problem
-from policy.copies import is_helm_release
-from policy.plan.for_each.item_edits import item_digest, selection_digest
-from policy.plan.messages.hints import Finding, copy_finding, helm_finding, keys_finding, renames_finding, where_finding
-from policy.plan.sources.feedback import Screened, cycle_finding, is_ancestor
-from policy.plan.sources.queries import depends_on_item, templated_texts
-from policy.plan.writing.apply_condition import identifiers
-from policy.ssa.lineage import NO_LINEAGE, Lineage, queries_among
-from policy.tenancy import Tenancy, TenantSource, Unit
+from copyhold.apis.intent import Engine, Query
+from copyhold.apis.meta import Key, Manifest, Ref, split_api_version
+from copyhold.apis.parts import part
+from copyhold.apis.problems import Problem
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.common.plan_memory import reserve
+from copyhold.manager.reconcile.rendering.sources import Inputs
+from copyhold.manager.reconcile.rendering.subject import Purpose, Subject
+from copyhold.manager.render.documents import Copy, Job, visible
+from copyhold.manager.render.requests import query_problem
+from copyhold.policy.copies import is_helm_release
+from copyhold.policy.plan.for_each.item_edits import item_digest, selection_digest
+from copyhold.policy.plan.messages.hints import Finding, copy_finding, helm_finding, keys_finding, renames_finding, where_finding
+from copyhold.policy.plan.sources.feedback import Screened, cycle_finding, is_ancestor
+from copyhold.policy.plan.sources.queries import depends_on_item, templated_texts
+from copyhold.policy.plan.writing.apply_condition import identifiers
+from copyhold.policy.ssa.lineage import NO_LINEAGE, Lineage, queries_among
+from copyhold.policy.tenancy import Tenancy, TenantSource, Unit
 
 Verdicts = Sequence[bool | Problem]
 """The result of `where` for each object of a query."""

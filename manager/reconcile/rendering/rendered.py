@@ -4,13 +4,13 @@ from collections.abc import Mapping, Sequence
 from dataclasses import field
 from typing import Any
 
-from apis.meta import Key, Manifest, Ref
-from apis.problems import Problem
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.render.documents import Document
-from policy.ssa.ownership import Live
-from policy.withheld import withhold
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.problems import Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.render.documents import Document
+from copyhold.policy.ssa.ownership import Live
+from copyhold.policy.withheld import withhold
 
 
 @value_class

@@ -8,29 +8,29 @@ from dataclasses import dataclass, field, replace
 from itertools import chain
 from typing import NamedTuple
 
-from apis.advice import advised
-from apis.intent import Group, GroupRef, Identity, Intent, Pace, Query
-from apis.kind import Parent
-from apis.meta import Key, Manifest, split_api_version
-from apis.problems import Blocked, Forbidden, Invalid, Problem
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.common.pacing import gathered
-from manager.common.plan_memory import check_kept, keep
-from manager.common.source_budget import READING, SourceBudget, Step
-from manager.kube.interfaces import Actor, ClusterReader, Resource
-from manager.reconcile.applying.denials import Denials
-from manager.reconcile.rendering.bases import Bases
-from manager.reconcile.rendering.subject import Purpose, Subject
-from manager.render.documents import visible
-from manager.render.pool import Renderer
-from policy.plan.messages.denials import rbac_argument
-from policy.plan.messages.hints import Finding, query_finding
-from policy.plan.sources.feedback import Screened, cycle_finding, distinction, reads_own_output, screen
-from policy.record_index import RecordIndex
-from policy.ssa.lineage import query_id
-from policy.ssa.payload import SourceUse
-from policy.tenancy import Tenancy, Unit, check_reference
+from copyhold.apis.advice import advised
+from copyhold.apis.intent import Group, GroupRef, Identity, Intent, Pace, Query
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest, split_api_version
+from copyhold.apis.problems import Blocked, Forbidden, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.common.plan_memory import check_kept, keep
+from copyhold.manager.common.source_budget import READING, SourceBudget, Step
+from copyhold.manager.kube.interfaces import Actor, ClusterReader, Resource
+from copyhold.manager.reconcile.applying.denials import Denials
+from copyhold.manager.reconcile.rendering.bases import Bases
+from copyhold.manager.reconcile.rendering.subject import Purpose, Subject
+from copyhold.manager.render.documents import visible
+from copyhold.manager.render.pool import Renderer
+from copyhold.policy.plan.messages.denials import rbac_argument
+from copyhold.policy.plan.messages.hints import Finding, query_finding
+from copyhold.policy.plan.sources.feedback import Screened, cycle_finding, distinction, reads_own_output, screen
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.ssa.lineage import query_id
+from copyhold.policy.ssa.payload import SourceUse
+from copyhold.policy.tenancy import Tenancy, Unit, check_reference
 
 
 @value_class

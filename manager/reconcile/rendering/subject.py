@@ -3,8 +3,8 @@
 from enum import Enum, auto
 from typing import NamedTuple
 
-from apis.intent import Group, GroupRef
-from policy.tenancy import Unit
+from copyhold.apis.intent import Group, GroupRef
+from copyhold.policy.tenancy import Unit
 
 
 class Subject(NamedTuple):

@@ -3,12 +3,12 @@
 from collections.abc import Collection, Iterable, Iterator
 from itertools import chain, islice
 
-from apis.advice import remedy_of
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.reasons import Reason
-from apis.record import Record
-from manager.reconcile.reporting.status import (
+from copyhold.apis.advice import remedy_of
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.manager.reconcile.reporting.status import (
     MAX_FAILED_UNITS,
     MAX_LISTED_FAILURES,
     StatusInput,
@@ -17,14 +17,22 @@ from manager.reconcile.reporting.status import (
     kept_outside,
     unhealthy_records,
 )
-from policy.kube.conditions import ready_of
-from policy.plan.messages.failures import counted, located, some
-from policy.plan.messages.parts import FIELD, NEED_CONFIRMATION, Failure, RenderingFailure, failures_in, of_rendering, of_targets
-from policy.record_index import indexed
-from policy.removal.confirmations import HOW_TO_KEEP
-from policy.rollout.messages import halt_parts, position
-from policy.rollout.progress import Phase, Progress
-from policy.rollout.workloads import pod_remedy
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.plan.messages.failures import counted, located, some
+from copyhold.policy.plan.messages.parts import (
+    FIELD,
+    NEED_CONFIRMATION,
+    Failure,
+    RenderingFailure,
+    failures_in,
+    of_rendering,
+    of_targets,
+)
+from copyhold.policy.record_index import indexed
+from copyhold.policy.removal.confirmations import HOW_TO_KEEP
+from copyhold.policy.rollout.messages import halt_parts, position
+from copyhold.policy.rollout.progress import Phase, Progress
+from copyhold.policy.rollout.workloads import pod_remedy
 
 
 def has_failures_field(parent: Parent) -> bool:

@@ -2,19 +2,19 @@
 
 import structlog
 
-from apis.kind import Parent
-from apis.problems import Problem, Unavailable
-from apis.reasons import Reason
-from manager.reconcile.context import ReconcileContext
-from manager.reconcile.reporting.failures import blocked, has_failures_field
-from manager.reconcile.reporting.status import summary_field
-from manager.reconcile.state import ParentState
-from manager.reconcile.storage.inventory import Inventory
-from policy.agenda.requests import HANDLED, gets_answers, handled_token, requested_token
-from policy.kube.conditions import not_ready, unsaved
-from policy.kube.timestamps import format_time
-from policy.plan.messages.parts import FIELD
-from policy.upgrade.parents import may_write_summary
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.reconcile.context import ReconcileContext
+from copyhold.manager.reconcile.reporting.failures import blocked, has_failures_field
+from copyhold.manager.reconcile.reporting.status import summary_field
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.policy.agenda.requests import HANDLED, gets_answers, handled_token, requested_token
+from copyhold.policy.kube.conditions import not_ready, unsaved
+from copyhold.policy.kube.timestamps import format_time
+from copyhold.policy.plan.messages.parts import FIELD
+from copyhold.policy.upgrade.parents import may_write_summary
 
 log = structlog.get_logger("copyhold")
 

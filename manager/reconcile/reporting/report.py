@@ -4,25 +4,25 @@ from collections.abc import Iterator
 from contextlib import suppress
 from itertools import chain
 
-from apis.meta import Key
-from apis.problems import Invalid, Problem
-from apis.reasons import Reason
-from manager.reconcile.applying.apply import emit_ready_event
-from manager.reconcile.context import ReconcileContext
-from manager.reconcile.hooks import Hooks
-from manager.reconcile.reporting.failures import failures_field
-from manager.reconcile.reporting.status import StatusInput, is_waiting, listing
-from manager.reconcile.rollouts.waves import progress_of
-from manager.reconcile.state import ParentState
-from policy.account import exposure
-from policy.kube.timestamps import format_time
-from policy.plan.messages.failures import some
-from policy.plan.messages.hints import health_hints, missing_source_hints, source_hints
-from policy.plan.messages.watches import PolledSource, describe_sources, describe_targets
-from policy.rbac.prune_roles import describe_wait
-from policy.rbac.watch_roles import SECRETS
-from policy.removal.access import describe_revocations
-from policy.upgrade.parents import closed_namespaces, closed_system_namespaces, stays_closed
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.reconcile.applying.apply import emit_ready_event
+from copyhold.manager.reconcile.context import ReconcileContext
+from copyhold.manager.reconcile.hooks import Hooks
+from copyhold.manager.reconcile.reporting.failures import failures_field
+from copyhold.manager.reconcile.reporting.status import StatusInput, is_waiting, listing
+from copyhold.manager.reconcile.rollouts.waves import progress_of
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.policy.account import exposure
+from copyhold.policy.kube.timestamps import format_time
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.plan.messages.hints import health_hints, missing_source_hints, source_hints
+from copyhold.policy.plan.messages.watches import PolledSource, describe_sources, describe_targets
+from copyhold.policy.rbac.prune_roles import describe_wait
+from copyhold.policy.rbac.watch_roles import SECRETS
+from copyhold.policy.removal.access import describe_revocations
+from copyhold.policy.upgrade.parents import closed_namespaces, closed_system_namespaces, stays_closed
 
 
 async def save_status(

@@ -4,21 +4,21 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import field, replace
 from typing import Any
 
-from apis.advice import plain_text
-from apis.intent import Identity, ScopeKind
-from apis.kind import Parent
-from apis.meta import CONFIRM_PRUNE, Key, Manifest
-from apis.problems import Invalid, Problem
-from apis.reasons import AUTHOR, Reason
-from apis.record import MESSAGE_LIMIT, SHARED, Record
-from apis.values import value_class
-from manager.reconcile.planning.plan_context import UnitProblem
-from manager.reconcile.rendering.rendered import RenderedInstance
-from policy.agenda.requests import HANDLED, handled_token, takes_requests
-from policy.health.rules import is_awaited
-from policy.kube.conditions import condition as build_condition
-from policy.kube.conditions import cut, ready_of
-from policy.plan.dependencies import (
+from copyhold.apis.advice import plain_text
+from copyhold.apis.intent import Identity, ScopeKind
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import CONFIRM_PRUNE, Key, Manifest
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.apis.reasons import AUTHOR, Reason
+from copyhold.apis.record import MESSAGE_LIMIT, SHARED, Record
+from copyhold.apis.values import value_class
+from copyhold.manager.reconcile.planning.plan_context import UnitProblem
+from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
+from copyhold.policy.agenda.requests import HANDLED, handled_token, takes_requests
+from copyhold.policy.health.rules import is_awaited
+from copyhold.policy.kube.conditions import condition as build_condition
+from copyhold.policy.kube.conditions import cut, ready_of
+from copyhold.policy.plan.dependencies import (
     Tolerated,
     has_only_earlier_failures,
     is_applied,
@@ -29,8 +29,8 @@ from policy.plan.dependencies import (
     spec_digest,
     works_elsewhere,
 )
-from policy.plan.drift import Drift
-from policy.plan.messages.failures import (
+from copyhold.policy.plan.drift import Drift
+from copyhold.policy.plan.messages.failures import (
     ItemFailure,
     counted,
     item_causes,
@@ -42,15 +42,15 @@ from policy.plan.messages.failures import (
     target_causes,
     unit_causes,
 )
-from policy.plan.messages.failures import line as line
-from policy.plan.ownership.takeovers import describe_notes
-from policy.record_index import RecordIndex, indexed
-from policy.removal.budget import Pruned
-from policy.removal.confirmations import delays, unmatched_confirmation
-from policy.rollout.messages import halt_remedy, missing_targets, next_step, position, user_step
-from policy.rollout.progress import Phase, Progress
-from policy.rollout.workloads import pod_hint
-from policy.upgrade.parents import stalled_at_upgrade
+from copyhold.policy.plan.messages.failures import line as line
+from copyhold.policy.plan.ownership.takeovers import describe_notes
+from copyhold.policy.record_index import RecordIndex, indexed
+from copyhold.policy.removal.budget import Pruned
+from copyhold.policy.removal.confirmations import delays, unmatched_confirmation
+from copyhold.policy.rollout.messages import halt_remedy, missing_targets, next_step, position, user_step
+from copyhold.policy.rollout.progress import Phase, Progress
+from copyhold.policy.rollout.workloads import pod_hint
+from copyhold.policy.upgrade.parents import stalled_at_upgrade
 
 MAX_LISTED_FAILURES = 3
 """How many failures a message lists."""

@@ -4,23 +4,23 @@ from collections import defaultdict
 from collections.abc import Collection, Container, Iterable
 from typing import Final
 
-from apis.intent import Intent, Rollout
-from apis.kind import Parent
-from apis.meta import GROUP, Key
-from apis.parts import is_part, is_several, is_shared_with_spec, is_single
-from apis.problems import Problem
-from apis.record import Record
-from manager.reconcile.planning.plan_context import UnitProblem
-from manager.reconcile.planning.planner import Proposal
-from manager.reconcile.rendering.sources import Reads, Source, SourceReader
-from manager.render.documents import visible
-from policy.plan.for_each.item_edits import ItemDigest, selection_digests
-from policy.plan.for_each.part_index import PartIndex
-from policy.plan.groups import content_digest
-from policy.record_index import RecordIndex
-from policy.rollout.findings import Findings, SurveyedBatch
-from policy.rollout.item_sources import ItemSources
-from policy.rollout.items import (
+from copyhold.apis.intent import Intent, Rollout
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import GROUP, Key
+from copyhold.apis.parts import is_part, is_several, is_shared_with_spec, is_single
+from copyhold.apis.problems import Problem
+from copyhold.apis.record import Record
+from copyhold.manager.reconcile.planning.plan_context import UnitProblem
+from copyhold.manager.reconcile.planning.planner import Proposal
+from copyhold.manager.reconcile.rendering.sources import Reads, Source, SourceReader
+from copyhold.manager.render.documents import visible
+from copyhold.policy.plan.for_each.item_edits import ItemDigest, selection_digests
+from copyhold.policy.plan.for_each.part_index import PartIndex
+from copyhold.policy.plan.groups import content_digest
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.rollout.findings import Findings, SurveyedBatch
+from copyhold.policy.rollout.item_sources import ItemSources
+from copyhold.policy.rollout.items import (
     ignorable,
     ignore_list,
     ignore_list_name,
@@ -29,10 +29,10 @@ from policy.rollout.items import (
     with_edited,
     with_outdated,
 )
-from policy.rollout.sections import Items
-from policy.rollout.targets import is_broken, is_refused, is_withdrawn_by_item, lacks_manifest
-from policy.ssa.payload import digest_of
-from policy.tenancy import served_labels
+from copyhold.policy.rollout.sections import Items
+from copyhold.policy.rollout.targets import is_broken, is_refused, is_withdrawn_by_item, lacks_manifest
+from copyhold.policy.ssa.payload import digest_of
+from copyhold.policy.tenancy import served_labels
 
 _PARENT: Final = None
 """The key of the parent's own digest among the digests of its sources."""

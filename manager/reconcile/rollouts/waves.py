@@ -4,38 +4,38 @@ from collections.abc import Callable
 from dataclasses import replace
 from datetime import datetime
 
-from apis.intent import Intent, Rollout
-from apis.meta import Key
-from apis.problems import Problem, Unavailable
-from apis.reasons import Reason
-from apis.record import SHARED, Record
-from manager.common.pacing import paced
-from manager.reconcile.applying.apply import Save, retry
-from manager.reconcile.applying.health import POLL_PERIOD, HealthChecks
-from manager.reconcile.applying.restarts import Restarts
-from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.planning.plan_context import NO_UNIT, PlanRequest, UnitProblem
-from manager.reconcile.planning.planner import Proposal, owner_of, plan_units
-from manager.reconcile.rendering.sources import Reads
-from manager.reconcile.rollouts.survey import Survey, item_and_copy_failures, target_and_group_failures
-from manager.reconcile.state import WHOLE, ParentState, RolloutState
-from policy.agenda.batching import forecast_size
-from policy.kube.timestamps import parse_time
-from policy.plan.changes import with_record
-from policy.plan.decide import Decision
-from policy.plan.order import Plan
-from policy.plan.ownership.restore import is_restored
-from policy.rollout.advance import Evidence, advance, ends_wave, next_check, time_left, with_joined
-from policy.rollout.baseline import with_baseline, with_unit_baselines, without_baseline
-from policy.rollout.blocked import AccessWaves
-from policy.rollout.history import with_cause, with_result
-from policy.rollout.items import ignore_list, is_on_ignore_list
-from policy.rollout.messages import events, wave_event
-from policy.rollout.progress import Phase, Progress, Requests, WaitingFor
-from policy.rollout.revision import begin, is_deferred, is_starving
-from policy.rollout.targets import Slot, Waiting, affects_wave, is_withdrawn_in_waves, pending_record, unready_units
-from policy.rollout.waves import Fleet
-from policy.tenancy import select
+from copyhold.apis.intent import Intent, Rollout
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED, Record
+from copyhold.manager.common.pacing import paced
+from copyhold.manager.reconcile.applying.apply import Save, retry
+from copyhold.manager.reconcile.applying.health import POLL_PERIOD, HealthChecks
+from copyhold.manager.reconcile.applying.restarts import Restarts
+from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.planning.plan_context import NO_UNIT, PlanRequest, UnitProblem
+from copyhold.manager.reconcile.planning.planner import Proposal, owner_of, plan_units
+from copyhold.manager.reconcile.rendering.sources import Reads
+from copyhold.manager.reconcile.rollouts.survey import Survey, item_and_copy_failures, target_and_group_failures
+from copyhold.manager.reconcile.state import WHOLE, ParentState, RolloutState
+from copyhold.policy.agenda.batching import forecast_size
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.plan.changes import with_record
+from copyhold.policy.plan.decide import Decision
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.plan.ownership.restore import is_restored
+from copyhold.policy.rollout.advance import Evidence, advance, ends_wave, next_check, time_left, with_joined
+from copyhold.policy.rollout.baseline import with_baseline, with_unit_baselines, without_baseline
+from copyhold.policy.rollout.blocked import AccessWaves
+from copyhold.policy.rollout.history import with_cause, with_result
+from copyhold.policy.rollout.items import ignore_list, is_on_ignore_list
+from copyhold.policy.rollout.messages import events, wave_event
+from copyhold.policy.rollout.progress import Phase, Progress, Requests, WaitingFor
+from copyhold.policy.rollout.revision import begin, is_deferred, is_starving
+from copyhold.policy.rollout.targets import Slot, Waiting, affects_wave, is_withdrawn_in_waves, pending_record, unready_units
+from copyhold.policy.rollout.waves import Fleet
+from copyhold.policy.tenancy import select
 
 SOON = 1.0
 """The minimum seconds between two reads of a target. A unit is also read once more this long before its timeout."""

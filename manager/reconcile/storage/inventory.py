@@ -15,20 +15,20 @@ from dataclasses import replace as changed
 from functools import partial
 from typing import Any
 
-from apis.kind import Parent
-from apis.meta import FINALIZER, GROUP, Key, Manifest, older
-from apis.problems import Blocked, Gone, Invalid, Problem, Stale
-from apis.reasons import Reason
-from apis.record import Record
-from manager.common.pacing import paced
-from manager.kube.interfaces import Cluster, Resource
-from manager.reconcile.planning.live import read_parent
-from manager.reconcile.storage.packed import packed
-from policy.inventory.items import records_of
-from policy.inventory.layout import FULL, Layout, index_of
-from policy.inventory.shards import Shard, decode
-from policy.inventory.values import Records, unreadable
-from policy.inventory.writes import (
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import FINALIZER, GROUP, Key, Manifest, older
+from copyhold.apis.problems import Blocked, Gone, Invalid, Problem, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.manager.common.pacing import paced
+from copyhold.manager.kube.interfaces import Cluster, Resource
+from copyhold.manager.reconcile.planning.live import read_parent
+from copyhold.manager.reconcile.storage.packed import packed
+from copyhold.policy.inventory.items import records_of
+from copyhold.policy.inventory.layout import FULL, Layout, index_of
+from copyhold.policy.inventory.shards import Shard, decode
+from copyhold.policy.inventory.values import Records, unreadable
+from copyhold.policy.inventory.writes import (
     MAX_PARENT_BYTES,
     StoredInventory,
     StoredShard,
@@ -38,10 +38,10 @@ from policy.inventory.writes import (
     plan_write,
     stored_size,
 )
-from policy.plan.save_order import shard_writes
-from policy.record_index import RecordIndex
-from policy.rollout.progress import is_rolling_out
-from policy.ssa.entries import version_test
+from copyhold.policy.plan.save_order import shard_writes
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.rollout.progress import is_rolling_out
+from copyhold.policy.ssa.entries import version_test
 
 API_VERSION = f"{GROUP}/v1alpha1"
 KIND = "TargetRecord"

@@ -2,13 +2,13 @@
 
 from collections.abc import Collection
 
-from apis.intent import Family
-from apis.kind import Kind, find
-from apis.meta import GROUP, Manifest
-from apis.problems import Blocked, Stale
-from apis.reasons import Reason
-from manager.kube.interfaces import Cluster, Resource
-from manager.reconcile.storage.inventory import API_VERSION, KIND, RECORD_OF, drop_shard
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import Kind, find
+from copyhold.apis.meta import GROUP, Manifest
+from copyhold.apis.problems import Blocked, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.interfaces import Cluster, Resource
+from copyhold.manager.reconcile.storage.inventory import API_VERSION, KIND, RECORD_OF, drop_shard
 
 
 async def sweep(cluster: Cluster, living: Collection[str]) -> int:

@@ -6,8 +6,8 @@ from typing import Any
 
 import orjson
 
-from apis.kind import Kind, Parent
-from apis.meta import Manifest
+from copyhold.apis.kind import Kind, Parent
+from copyhold.apis.meta import Manifest
 
 
 class PackedParent(Parent):

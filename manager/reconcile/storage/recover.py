@@ -3,13 +3,13 @@
 from collections.abc import Iterable
 from itertools import chain
 
-from apis.intent import Deletion, Policy
-from apis.kind import Parent
-from apis.meta import PARENT_PREFIX, PROTECTED, Key, Manifest, Ref
-from apis.problems import Forbidden, Gone
-from apis.record import Record
-from manager.kube.interfaces import Cluster, Resource
-from policy.ssa.ownership import entry_of, observe
+from copyhold.apis.intent import Deletion, Policy
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import PARENT_PREFIX, PROTECTED, Key, Manifest, Ref
+from copyhold.apis.problems import Forbidden, Gone
+from copyhold.apis.record import Record
+from copyhold.manager.kube.interfaces import Cluster, Resource
+from copyhold.policy.ssa.ownership import entry_of, observe
 
 
 async def recover(

@@ -6,8 +6,8 @@
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from manager.render.gotemplate.errors import Exceeded
-from manager.render.wire import WorkerLimits
+from copyhold.manager.render.gotemplate.errors import Exceeded
+from copyhold.manager.render.wire import WorkerLimits
 
 SOURCE = WorkerLimits().document
 """The maximum size of a template in bytes, the same as for a manifest."""

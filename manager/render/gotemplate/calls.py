@@ -3,9 +3,9 @@
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Final, NamedTuple
 
-from manager.render.gotemplate.frame import CONTEXT, Code, Frame
-from manager.render.gotemplate.function import VALUE, TemplateFunction
-from manager.render.gotemplate.value import ANY, DICT, LIST, Int64, Missing
+from copyhold.manager.render.gotemplate.frame import CONTEXT, Code, Frame
+from copyhold.manager.render.gotemplate.function import VALUE, TemplateFunction
+from copyhold.manager.render.gotemplate.value import ANY, DICT, LIST, Int64, Missing
 
 _PLAIN: Final[frozenset[type]] = frozenset({str, bool, int, Int64, float, list, dict})
 

@@ -6,17 +6,17 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any, ClassVar, Final
 
-from apis.values import value_class
-from manager.render import text
-from manager.render.age import age_key
-from manager.render.gotemplate import sprig
-from manager.render.gotemplate.bounds import LONGEST, ExecutionBudget
-from manager.render.gotemplate.errors import CallError
-from manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
-from manager.render.gotemplate.sprig.objects import JsonObject
-from manager.render.gotemplate.sprig.table import STRING, growing, instant
-from manager.render.gotemplate.value import ANY, decoded, encoded, gotype
-from manager.render.gotemplate.yamltext import to_yaml
+from copyhold.apis.values import value_class
+from copyhold.manager.render import text
+from copyhold.manager.render.age import age_key
+from copyhold.manager.render.gotemplate import sprig
+from copyhold.manager.render.gotemplate.bounds import LONGEST, ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import CallError
+from copyhold.manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
+from copyhold.manager.render.gotemplate.sprig.objects import JsonObject
+from copyhold.manager.render.gotemplate.sprig.table import STRING, growing, instant
+from copyhold.manager.render.gotemplate.value import ANY, decoded, encoded, gotype
+from copyhold.manager.render.gotemplate.yamltext import to_yaml
 
 ALIASES: Final = {
     "toJSON": "toJson",

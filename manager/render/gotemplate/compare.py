@@ -2,10 +2,10 @@
 
 from typing import Any, Final
 
-from manager.render.gotemplate.errors import CallError
-from manager.render.gotemplate.formats import sprintf
-from manager.render.gotemplate.function import CallContext
-from manager.render.gotemplate.value import basic, gotype, is_nil, kind
+from copyhold.manager.render.gotemplate.errors import CallError
+from copyhold.manager.render.gotemplate.formats import sprintf
+from copyhold.manager.render.gotemplate.function import CallContext
+from copyhold.manager.render.gotemplate.value import basic, gotype, is_nil, kind
 
 _SHORT: Final = 1024  # characters that are compared without a charge
 

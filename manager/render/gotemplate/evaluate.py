@@ -5,17 +5,28 @@ from enum import Enum, auto
 from itertools import repeat
 from typing import Any
 
-from manager.render.gotemplate.bounds import ExecutionBudget
-from manager.render.gotemplate.errors import Exceeded
-from manager.render.gotemplate.expressions import TOO_DEEP, Compiled, Expressions, Located, MissingKey
-from manager.render.gotemplate.frame import BUDGET, DOT, EXECUTION, Code, Frame
-from manager.render.gotemplate.function import CallContext, Functions
-from manager.render.gotemplate.nodes import ActionNode, Break, Continue, If, Node, Nodes, Range, TemplateNode, TextNode, With
-from manager.render.gotemplate.quote import quote
-from manager.render.gotemplate.source import TemplateText
-from manager.render.gotemplate.value import ANY, MISSING, Sized, element, text
-from manager.render.gotemplate.writer import Writer
-from manager.render.output import RenderedText
+from copyhold.manager.render.gotemplate.bounds import ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import Exceeded
+from copyhold.manager.render.gotemplate.expressions import TOO_DEEP, Compiled, Expressions, Located, MissingKey
+from copyhold.manager.render.gotemplate.frame import BUDGET, DOT, EXECUTION, Code, Frame
+from copyhold.manager.render.gotemplate.function import CallContext, Functions
+from copyhold.manager.render.gotemplate.nodes import (
+    ActionNode,
+    Break,
+    Continue,
+    If,
+    Node,
+    Nodes,
+    Range,
+    TemplateNode,
+    TextNode,
+    With,
+)
+from copyhold.manager.render.gotemplate.quote import quote
+from copyhold.manager.render.gotemplate.source import TemplateText
+from copyhold.manager.render.gotemplate.value import ANY, MISSING, Sized, element, text
+from copyhold.manager.render.gotemplate.writer import Writer
+from copyhold.manager.render.output import RenderedText
 
 
 class _Leave(Enum):

@@ -9,12 +9,12 @@ from functools import partial
 from operator import itemgetter
 from typing import Any, Final, Literal, NamedTuple
 
-from manager.render.gotemplate.calls import FITTING, Argument, call
-from manager.render.gotemplate.errors import CallError, Exceeded, TemplateError
-from manager.render.gotemplate.frame import LAST_NODE, MISSING_KEY, UNSET, Code, Frame, Scope, unsetting
-from manager.render.gotemplate.function import VALUE, Functions, TemplateFunction
-from manager.render.gotemplate.functions import AND, CALL, OR
-from manager.render.gotemplate.nodes import (
+from copyhold.manager.render.gotemplate.calls import FITTING, Argument, call
+from copyhold.manager.render.gotemplate.errors import CallError, Exceeded, TemplateError
+from copyhold.manager.render.gotemplate.frame import LAST_NODE, MISSING_KEY, UNSET, Code, Frame, Scope, unsetting
+from copyhold.manager.render.gotemplate.function import VALUE, Functions, TemplateFunction
+from copyhold.manager.render.gotemplate.functions import AND, CALL, OR
+from copyhold.manager.render.gotemplate.nodes import (
     Bool,
     ChainNode,
     Command,
@@ -30,9 +30,9 @@ from manager.render.gotemplate.nodes import (
     String,
     VariableNode,
 )
-from manager.render.gotemplate.quote import quote
-from manager.render.gotemplate.source import TemplateText, shown
-from manager.render.gotemplate.value import (
+from copyhold.manager.render.gotemplate.quote import quote
+from copyhold.manager.render.gotemplate.source import TemplateText, shown
+from copyhold.manager.render.gotemplate.value import (
     ANY,
     MISSING,
     Int64,

@@ -5,11 +5,11 @@ from collections.abc import Mapping, Sequence
 from functools import lru_cache
 from typing import Any, Final
 
-from manager.render.gotemplate import verbs
-from manager.render.gotemplate.bounds import NESTED, ExecutionBudget
-from manager.render.gotemplate.errors import CallError, Exceeded
-from manager.render.gotemplate.value import ANY, MISSING, Int64, Map, Named, NamedInt, Object, Sized, Slice, gotype, text
-from manager.render.gotemplate.verbs import Flags
+from copyhold.manager.render.gotemplate import verbs
+from copyhold.manager.render.gotemplate.bounds import NESTED, ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import CallError, Exceeded
+from copyhold.manager.render.gotemplate.value import ANY, MISSING, Int64, Map, Named, NamedInt, Object, Sized, Slice, gotype, text
+from copyhold.manager.render.gotemplate.verbs import Flags
 
 _LARGEST: Final = 1_000_000  # the maximum width, precision or argument index
 _FLAGS: Final = {"+": "plus", "-": "minus", "#": "sharp", " ": "space", "0": "zero"}

@@ -5,9 +5,9 @@ from dataclasses import field
 from datetime import datetime
 from typing import Any, Final
 
-from apis.values import value_class
-from manager.render.gotemplate.bounds import ExecutionBudget
-from manager.render.gotemplate.errors import NeedsClock
+from copyhold.apis.values import value_class
+from copyhold.manager.render.gotemplate.bounds import ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import NeedsClock
 
 VALUE: Final = "reflect.Value"
 """The type of a parameter that accepts any value unchanged, including nil and a missing value.

@@ -5,11 +5,11 @@ from itertools import pairwise
 from typing import Any, Final
 from urllib.parse import quote_plus
 
-from manager.render.gotemplate import compare, formats
-from manager.render.gotemplate.errors import CallError
-from manager.render.gotemplate.function import VALUE, CallContext, Functions, TemplateFunction
-from manager.render.gotemplate.quote import printable
-from manager.render.gotemplate.value import (
+from copyhold.manager.render.gotemplate import compare, formats
+from copyhold.manager.render.gotemplate.errors import CallError
+from copyhold.manager.render.gotemplate.function import VALUE, CallContext, Functions, TemplateFunction
+from copyhold.manager.render.gotemplate.quote import printable
+from copyhold.manager.render.gotemplate.value import (
     ANY,
     MISSING,
     Slice,

@@ -4,9 +4,9 @@ import unicodedata
 from enum import Enum, auto
 from typing import Final
 
-from apis.values import value_class
-from manager.render.gotemplate.quote import printable, quote
-from manager.render.gotemplate.value import encoded
+from copyhold.apis.values import value_class
+from copyhold.manager.render.gotemplate.quote import printable, quote
+from copyhold.manager.render.gotemplate.value import encoded
 
 
 class TokenKind(Enum):

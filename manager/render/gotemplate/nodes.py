@@ -3,8 +3,8 @@
 from dataclasses import field
 from typing import Final
 
-from apis.values import value_class
-from manager.render.gotemplate.quote import quote
+from copyhold.apis.values import value_class
+from copyhold.manager.render.gotemplate.quote import quote
 
 
 @value_class

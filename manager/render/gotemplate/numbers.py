@@ -3,10 +3,10 @@
 import re
 from typing import Final
 
-from manager.render.gotemplate.lexer import TokenKind
-from manager.render.gotemplate.nodes import Number
-from manager.render.gotemplate.quote import BadLiteral, quote, unquote_char
-from policy.kube.goscalars import float64
+from copyhold.manager.render.gotemplate.lexer import TokenKind
+from copyhold.manager.render.gotemplate.nodes import Number
+from copyhold.manager.render.gotemplate.quote import BadLiteral, quote, unquote_char
+from copyhold.policy.kube.goscalars import float64
 
 INT64: Final = range(-(1 << 63), 1 << 63)
 UINT64: Final = 1 << 64

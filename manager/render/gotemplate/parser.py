@@ -3,8 +3,8 @@
 from collections.abc import Container
 from typing import Final
 
-from manager.render.gotemplate.lexer import GoToken, TokenKind, tokens
-from manager.render.gotemplate.nodes import (
+from copyhold.manager.render.gotemplate.lexer import GoToken, TokenKind, tokens
+from copyhold.manager.render.gotemplate.nodes import (
     ActionNode,
     Break,
     Continue,
@@ -17,9 +17,9 @@ from manager.render.gotemplate.nodes import (
     With,
     empty,
 )
-from manager.render.gotemplate.pipelines import Pipelines
-from manager.render.gotemplate.quote import quote
-from manager.render.gotemplate.reading import TokenStream
+from copyhold.manager.render.gotemplate.pipelines import Pipelines
+from copyhold.manager.render.gotemplate.quote import quote
+from copyhold.manager.render.gotemplate.reading import TokenStream
 
 
 class _End:

@@ -2,8 +2,8 @@
 
 from typing import Final
 
-from manager.render.gotemplate.lexer import TokenKind
-from manager.render.gotemplate.nodes import (
+from copyhold.manager.render.gotemplate.lexer import TokenKind
+from copyhold.manager.render.gotemplate.nodes import (
     Bool,
     ChainNode,
     Command,
@@ -17,9 +17,9 @@ from manager.render.gotemplate.nodes import (
     String,
     VariableNode,
 )
-from manager.render.gotemplate.numbers import number
-from manager.render.gotemplate.quote import BadLiteral, quote
-from manager.render.gotemplate.reading import TokenReader, TokenStream
+from copyhold.manager.render.gotemplate.numbers import number
+from copyhold.manager.render.gotemplate.quote import BadLiteral, quote
+from copyhold.manager.render.gotemplate.reading import TokenReader, TokenStream
 
 VARIABLES: Final = 1000
 """The maximum number of variables in scope."""

@@ -3,7 +3,7 @@
 import unicodedata
 from typing import Final
 
-from manager.render.gotemplate.value import encoded, string
+from copyhold.manager.render.gotemplate.value import encoded, string
 
 _NAMED: Final = {"\a": "a", "\b": "b", "\f": "f", "\n": "n", "\r": "r", "\t": "t", "\v": "v"}
 _ESCAPES: Final = {name: char for char, name in _NAMED.items()} | {"\\": "\\"}

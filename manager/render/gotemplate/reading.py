@@ -3,10 +3,10 @@
 from collections.abc import Container
 from typing import Final
 
-from manager.render.gotemplate.errors import TemplateError
-from manager.render.gotemplate.lexer import GoToken, TokenKind
-from manager.render.gotemplate.nodes import Nodes
-from manager.render.gotemplate.quote import BadLiteral, unquote
+from copyhold.manager.render.gotemplate.errors import TemplateError
+from copyhold.manager.render.gotemplate.lexer import GoToken, TokenKind
+from copyhold.manager.render.gotemplate.nodes import Nodes
+from copyhold.manager.render.gotemplate.quote import BadLiteral, unquote
 
 NESTED: Final = 100
 """The maximum nesting depth of blocks and parentheses."""

@@ -2,8 +2,8 @@
 
 from typing import Final
 
-from apis.values import value_class
-from manager.render.gotemplate.value import encoded
+from copyhold.apis.values import value_class
+from copyhold.manager.render.gotemplate.value import encoded
 
 LONGEST: Final = 1024
 """The maximum number of characters of a node in a message. Go has no such limit."""

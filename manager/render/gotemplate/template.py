@@ -5,17 +5,17 @@ from dataclasses import field
 from datetime import datetime
 from typing import Any
 
-from apis.values import value_class
-from manager.render.gotemplate.bounds import SOURCE, ExecutionBudget
-from manager.render.gotemplate.errors import TemplateError
-from manager.render.gotemplate.evaluate import Execution, MissingKey, Program
-from manager.render.gotemplate.function import CallContext, Functions
-from manager.render.gotemplate.functions import FUNCTIONS
-from manager.render.gotemplate.nodes import Nodes
-from manager.render.gotemplate.parser import trees
-from manager.render.gotemplate.source import TemplateText
-from manager.render.gotemplate.value import MISSING, encoded
-from manager.render.output import RenderedText
+from copyhold.apis.values import value_class
+from copyhold.manager.render.gotemplate.bounds import SOURCE, ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import TemplateError
+from copyhold.manager.render.gotemplate.evaluate import Execution, MissingKey, Program
+from copyhold.manager.render.gotemplate.function import CallContext, Functions
+from copyhold.manager.render.gotemplate.functions import FUNCTIONS
+from copyhold.manager.render.gotemplate.nodes import Nodes
+from copyhold.manager.render.gotemplate.parser import trees
+from copyhold.manager.render.gotemplate.source import TemplateText
+from copyhold.manager.render.gotemplate.value import MISSING, encoded
+from copyhold.manager.render.output import RenderedText
 
 
 @value_class

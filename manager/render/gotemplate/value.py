@@ -18,9 +18,9 @@ from collections.abc import Iterable, Mapping
 from enum import Enum
 from typing import Any, ClassVar, Final, Literal
 
-from manager.render.gotemplate.bounds import NESTED, ExecutionBudget
-from manager.render.gotemplate.errors import Exceeded
-from manager.render.gotemplate.function import Functions
+from copyhold.manager.render.gotemplate.bounds import NESTED, ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import Exceeded
+from copyhold.manager.render.gotemplate.function import Functions
 
 ANY: Final = "interface {}"
 STRINGS: Final = "[]string"

@@ -5,8 +5,8 @@ from dataclasses import dataclass, replace
 from fractions import Fraction
 from typing import Final
 
-from manager.render.gotemplate.quote import printable, quote, raw_quotable
-from manager.render.gotemplate.value import encoded, shortest
+from copyhold.manager.render.gotemplate.quote import printable, quote, raw_quotable
+from copyhold.manager.render.gotemplate.value import encoded, shortest
 
 _BASES: Final = {"b": "b", "o": "o", "O": "o", "x": "x", "X": "X"}
 _PRECISION: Final = {"f": 6, "F": 6, "e": 6, "E": 6}

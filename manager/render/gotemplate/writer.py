@@ -13,9 +13,9 @@ from typing import Final
 import yaml
 from yaml.cyaml import CParser  # type: ignore[attr-defined]  # the stubs leave it out
 
-from manager.render.gotemplate.bounds import ExecutionBudget
-from manager.render.gotemplate.errors import Exceeded
-from manager.render.output import LineMap, RenderedText
+from copyhold.manager.render.gotemplate.bounds import ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import Exceeded
+from copyhold.manager.render.output import LineMap, RenderedText
 
 BLANK: Final = " \t\r\n"
 

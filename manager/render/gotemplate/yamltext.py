@@ -8,11 +8,11 @@ from functools import cmp_to_key, partial
 from os.path import commonprefix
 from typing import Any, Final
 
-from manager.render import text as yaml_reader
-from manager.render.gotemplate.bounds import LONGEST, NESTED, ExecutionBudget
-from manager.render.gotemplate.errors import Exceeded
-from manager.render.gotemplate.sprig.objects import JsonObject
-from manager.render.gotemplate.value import MISSING, NamedInt, Object, encoded, scalar
+from copyhold.manager.render import text as yaml_reader
+from copyhold.manager.render.gotemplate.bounds import LONGEST, NESTED, ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import Exceeded
+from copyhold.manager.render.gotemplate.sprig.objects import JsonObject
+from copyhold.manager.render.gotemplate.value import MISSING, NamedInt, Object, encoded, scalar
 
 _INDENT: Final = 4
 _LONGEST_KEY: Final = 128  # bytes; a longer key is written after `?`

@@ -9,13 +9,13 @@ from urllib.parse import unquote
 
 import orjson
 
-from apis.meta import Manifest
-from apis.problems import Problem
-from manager.render.helm.lookup import Lookup
-from manager.transport.listener import Connection, Listener
-from manager.transport.server import Answer, Received
-from policy.kube.capabilities import Capabilities, ServedKind
-from policy.withheld import secret_values
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Problem
+from copyhold.manager.render.helm.lookup import Lookup
+from copyhold.manager.transport.listener import Connection, Listener
+from copyhold.manager.transport.server import Answer, Received
+from copyhold.policy.kube.capabilities import Capabilities, ServedKind
+from copyhold.policy.withheld import secret_values
 
 _JSON: Final = "application/json"
 _AGGREGATED: Final = f"{_JSON};g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"

@@ -17,15 +17,15 @@ from typing import Any, Final
 
 import orjson
 
-from apis.problems import Invalid, Problem, Unavailable
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.common import processes
-from manager.common.logs import logger
-from manager.render import wire
-from manager.render.helm.chart import ChartRef
-from manager.render.helm.pull.job import MIB, Pulled, PullJob, PullLimits
-from manager.render.helm.tempdir import TempDir
+from copyhold.apis.problems import Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.common import processes
+from copyhold.manager.common.logs import logger
+from copyhold.manager.render import wire
+from copyhold.manager.render.helm.chart import ChartRef
+from copyhold.manager.render.helm.pull.job import MIB, Pulled, PullJob, PullLimits
+from copyhold.manager.render.helm.tempdir import TempDir
 
 ANSWER: Final = 64 * 1024  # the maximum size of the pull process's answer, in bytes
 PULLS: Final = 4  # the maximum number of concurrent pulls
@@ -205,7 +205,7 @@ async def _run_pull_process(job: PullJob) -> dict[str, Any]:
     """Run the pull process and return its answer, or the reason why there is none. Credentials are sent on its stdin."""
     process = await processes.start(
         sys.executable,
-        *("-s", "-P", "-m", "manager.render.helm.pull", str(getpid())),
+        *("-s", "-P", "-m", "copyhold.manager.render.helm.pull", str(getpid())),
         environment={**wire.environment(LIBRARIES), **{name: environ[name] for name in AUTHORITIES if name in environ}},
         stdin=asyncio.subprocess.PIPE,
         stdout=asyncio.subprocess.PIPE,

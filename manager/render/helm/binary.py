@@ -12,14 +12,14 @@ from contextlib import AsyncExitStack
 from pathlib import Path
 from typing import Final
 
-from apis.problems import Blocked, Invalid
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.common import processes
-from manager.common.confine import confine_child
-from manager.render.helm.chart import Release
-from manager.render.helm.lookup import Lookup
-from policy.withheld import withhold
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.common import processes
+from copyhold.manager.common.confine import confine_child
+from copyhold.manager.render.helm.chart import Release
+from copyhold.manager.render.helm.lookup import Lookup
+from copyhold.policy.withheld import withhold
 
 MIB: Final = 1 << 20
 NAMES: Final = ("helm", "helm3", "helm4")
@@ -128,7 +128,7 @@ async def template(
     Helm runs in a folder next to the archive. `skip_schema` disables the validation of the values, during which helm might fetch
     the schema's external references.
     """
-    from manager.render.helm.api_stub import ApiStub  # its HTTP server takes long to import
+    from copyhold.manager.render.helm.api_stub import ApiStub  # its HTTP server takes long to import
 
     stub = ApiStub(release.capabilities, lookup) if release.capabilities else None
     async with AsyncExitStack() as stack:

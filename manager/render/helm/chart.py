@@ -8,8 +8,8 @@ from urllib.parse import urlsplit
 
 import orjson
 
-from apis.values import value_class
-from policy.kube.capabilities import Capabilities
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.capabilities import Capabilities
 
 _EXACT: Final = re.compile(r"v?(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(-[0-9A-Za-z.-]+)?(\+[0-9A-Za-z.-]+)?")
 

@@ -8,15 +8,15 @@ from typing import Any, Final
 
 import orjson
 
-from apis.problems import Unavailable
-from manager.common.progress import rendering
-from manager.render.helm import binary
-from manager.render.helm.archives import PULLS, Archive, Archives, RepositoryUnreachable
-from manager.render.helm.chart import ChartRef, Release
-from manager.render.helm.lookup import Lookup
-from manager.render.helm.pull import job as pulling
-from policy.chart_addresses import Network
-from policy.settings import ControllerSettings
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.common.progress import rendering
+from copyhold.manager.render.helm import binary
+from copyhold.manager.render.helm.archives import PULLS, Archive, Archives, RepositoryUnreachable
+from copyhold.manager.render.helm.chart import ChartRef, Release
+from copyhold.manager.render.helm.lookup import Lookup
+from copyhold.manager.render.helm.pull import job as pulling
+from copyhold.policy.chart_addresses import Network
+from copyhold.policy.settings import ControllerSettings
 
 __all__ = ["ChartRef", "Charts", "Release", "RepositoryUnreachable"]
 

@@ -2,8 +2,8 @@
 
 from collections.abc import Awaitable, Callable
 
-from apis.meta import Manifest
-from policy.kube.capabilities import ServedKind
+from copyhold.apis.meta import Manifest
+from copyhold.policy.kube.capabilities import ServedKind
 
 Lookup = Callable[[ServedKind, str, str], Awaitable[list[Manifest]]]
 """Finds the objects of a kind by namespace and name. An empty namespace or name matches all."""

@@ -1,14 +1,14 @@
 """Makes the garbage collector wait for the finalizer of a v1 or legacy instance, as it does in a deletion in the background."""
 
-from apis.intent import Family
-from apis.kind import Parent, kinds
-from apis.meta import Manifest
-from apis.problems import Gone
-from manager.admission.responses import ALLOWED, deny
-from manager.controller.handlers import resource_of
-from manager.kube.interfaces import ClusterReader
-from manager.stakater.admission.hooks import COLLECTOR
-from policy.ssa.ownership import controller_of
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import Parent, kinds
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Gone
+from copyhold.manager.admission.responses import ALLOWED, deny
+from copyhold.manager.controller.handlers import resource_of
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.stakater.admission.hooks import COLLECTOR
+from copyhold.policy.ssa.ownership import controller_of
 
 
 class CollectionWebhook:

@@ -1,14 +1,14 @@
 """The drift webhook of v2: reads an object's instance, Template and namespace, and returns the drift policy's decision."""
 
-from apis.intent import Identity
-from apis.meta import Manifest
-from apis.stakater.v2template import KIND as TEMPLATE
-from apis.stakater.v2templateinstance import KIND as INSTANCE
-from apis.stakater.v2templateinstance import template_of
-from manager.admission.responses import ALLOWED, deny
-from manager.kube.interfaces import ClusterReader
-from manager.kube.resources import NAMESPACES
-from policy.stakater.drift import OwningInstance, RequestedChange, claim, denial
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import Manifest
+from copyhold.apis.stakater.v2template import KIND as TEMPLATE
+from copyhold.apis.stakater.v2templateinstance import KIND as INSTANCE
+from copyhold.apis.stakater.v2templateinstance import template_of
+from copyhold.manager.admission.responses import ALLOWED, deny
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.kube.resources import NAMESPACES
+from copyhold.policy.stakater.drift import OwningInstance, RequestedChange, claim, denial
 
 
 class Drift:

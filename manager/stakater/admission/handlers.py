@@ -2,13 +2,13 @@
 
 from collections.abc import Mapping
 
-from apis.intent import Family
-from apis.kind import NATIVE
-from manager.admission.server import Handler
-from manager.kube.interfaces import ClusterReader
-from manager.stakater.admission.collection import CollectionWebhook
-from manager.stakater.admission.drift import Drift
-from manager.stakater.admission.hooks import (
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import NATIVE
+from copyhold.manager.admission.server import Handler
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.stakater.admission.collection import CollectionWebhook
+from copyhold.manager.stakater.admission.drift import Drift
+from copyhold.manager.stakater.admission.hooks import (
     COLLECTED,
     DRIFT,
     asked_kinds,
@@ -17,10 +17,10 @@ from manager.stakater.admission.hooks import (
     parameters_path,
     path_of,
 )
-from manager.stakater.admission.instances import InstanceWebhook
-from manager.stakater.admission.parameters import ParameterWebhook
-from manager.stakater.admission.templates import TemplateWebhook
-from policy.account import Accounts
+from copyhold.manager.stakater.admission.instances import InstanceWebhook
+from copyhold.manager.stakater.admission.parameters import ParameterWebhook
+from copyhold.manager.stakater.admission.templates import TemplateWebhook
+from copyhold.policy.account import Accounts
 
 
 def handlers(

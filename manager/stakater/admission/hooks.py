@@ -15,14 +15,14 @@ The webhook for garbage collection has a separate one, because some clusters ref
 
 from collections.abc import Mapping, Sequence
 
-from apis.instance_keys import STRICT
-from apis.intent import Family
-from apis.kind import EVERY, NATIVE, Kind, kinds, parents
-from apis.meta import MANAGED, Manifest
-from apis.stakater import V2
-from manager.admission.policies import IS_MANAGER, MAY_WRITE_RECORDS, NOT_A_PERMIT, NOT_SYSTEM, VALIDATING
-from manager.admission.restores import UPDATES_FROM_BACKUP, restore_name
-from manager.admission.webhooks import EVERYWHERE, Place, WebhookScope, configuration, webhook
+from copyhold.apis.instance_keys import STRICT
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import EVERY, NATIVE, Kind, kinds, parents
+from copyhold.apis.meta import MANAGED, Manifest
+from copyhold.apis.stakater import V2
+from copyhold.manager.admission.policies import IS_MANAGER, MAY_WRITE_RECORDS, NOT_A_PERMIT, NOT_SYSTEM, VALIDATING
+from copyhold.manager.admission.restores import UPDATES_FROM_BACKUP, restore_name
+from copyhold.manager.admission.webhooks import EVERYWHERE, Place, WebhookScope, configuration, webhook
 
 DRIFT = "/drift"
 SECONDS = 10

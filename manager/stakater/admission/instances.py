@@ -1,10 +1,10 @@
 """Validates a v1 or legacy instance: its Template must exist, and `spec.template` cannot change."""
 
-from apis.kind import Kind, Parent
-from apis.meta import Manifest
-from manager.admission.responses import ALLOWED, deny
-from manager.kube.interfaces import ClusterReader
-from policy.plan.ownership.restore import arrives_restored
+from copyhold.apis.kind import Kind, Parent
+from copyhold.apis.meta import Manifest
+from copyhold.manager.admission.responses import ALLOWED, deny
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.policy.plan.ownership.restore import arrives_restored
 
 
 class InstanceWebhook:

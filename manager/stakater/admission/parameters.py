@@ -1,10 +1,10 @@
 """Denies a parameter value of a namespaced instance that could inject YAML, or obtain the credentials of a chart."""
 
-from apis.kind import Kind, Parent
-from apis.meta import Manifest
-from manager.admission.responses import ALLOWED, deny
-from manager.kube.interfaces import ClusterReader
-from policy.stakater.plain_values import refusal, unchecked_parameters
+from copyhold.apis.kind import Kind, Parent
+from copyhold.apis.meta import Manifest
+from copyhold.manager.admission.responses import ALLOWED, deny
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.policy.stakater.plain_values import refusal, unchecked_parameters
 
 
 class ParameterWebhook:

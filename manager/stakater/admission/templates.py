@@ -2,15 +2,15 @@
 
 from collections.abc import Iterator
 
-from apis.intent import Family
-from apis.kind import Kind, Parent, parents
-from apis.meta import Key, Manifest, Ref
-from apis.problems import Blocked
-from apis.reasons import Reason
-from apis.stakater import LEGACY
-from manager.admission.responses import ALLOWED, deny
-from manager.kube.interfaces import ClusterReader, Resource
-from manager.stakater.v1.templates import blocked_message
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import Kind, Parent, parents
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.apis.stakater import LEGACY
+from copyhold.manager.admission.responses import ALLOWED, deny
+from copyhold.manager.kube.interfaces import ClusterReader, Resource
+from copyhold.manager.stakater.v1.templates import blocked_message
 
 
 class TemplateWebhook:

@@ -11,31 +11,31 @@ from time import monotonic
 
 import orjson
 
-from apis.intent import WriteOptions
-from apis.meta import KEEP_GENERATED, ROTATE_GENERATED, Key, Manifest, text_at
-from apis.reasons import Reason
-from apis.record import SHARED
-from manager.common.pacing import gathered
-from manager.common.plan_memory import check_kept, keep
-from manager.kube.capabilities import CapabilityReader
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.planning.succession import transferring
-from manager.reconcile.rendering.rendered import GeneratedValues
-from manager.reconcile.rendering.sources import Inputs
-from manager.render.documents import Document
-from manager.render.helm.archives import RETRY, RepositoryUnreachable
-from manager.stakater.generated.objects import OwnObjects
-from manager.stakater.generated.probing import ChartProbe, probe_template
-from manager.stakater.generated.sources import ChartSource, GoSource, Output
-from manager.stakater.generated.store import RenderingStore, Slot
-from manager.stakater.generated.threads import Lane
-from manager.stakater.library import library
-from policy.kube.capabilities import Capabilities
-from policy.record_index import RecordIndex
-from policy.ssa.ownership import may_exist, observe
-from policy.ssa.paths import parse
-from policy.stakater.generated.added_keys import AddedKeys
-from policy.stakater.generated.changes import (
+from copyhold.apis.intent import WriteOptions
+from copyhold.apis.meta import KEEP_GENERATED, ROTATE_GENERATED, Key, Manifest, text_at
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.common.plan_memory import check_kept, keep
+from copyhold.manager.kube.capabilities import CapabilityReader
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.planning.succession import transferring
+from copyhold.manager.reconcile.rendering.rendered import GeneratedValues
+from copyhold.manager.reconcile.rendering.sources import Inputs
+from copyhold.manager.render.documents import Document
+from copyhold.manager.render.helm.archives import RETRY, RepositoryUnreachable
+from copyhold.manager.stakater.generated.objects import OwnObjects
+from copyhold.manager.stakater.generated.probing import ChartProbe, probe_template
+from copyhold.manager.stakater.generated.sources import ChartSource, GoSource, Output
+from copyhold.manager.stakater.generated.store import RenderingStore, Slot
+from copyhold.manager.stakater.generated.threads import Lane
+from copyhold.manager.stakater.library import library
+from copyhold.policy.kube.capabilities import Capabilities
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.ssa.ownership import may_exist, observe
+from copyhold.policy.ssa.paths import parse
+from copyhold.policy.stakater.generated.added_keys import AddedKeys
+from copyhold.policy.stakater.generated.changes import (
     BasisChange,
     KeptFields,
     after_context_change,
@@ -45,14 +45,14 @@ from policy.stakater.generated.changes import (
     is_edited,
     without_stored,
 )
-from policy.stakater.generated.existing import LiveValues, restore_of
-from policy.stakater.generated.fields import RenderedObject, manifests_of
-from policy.stakater.generated.status import field_warnings
-from policy.stakater.generated.stored import Basis, StoredRendering
-from policy.stakater.generated.waiting import WaitingEdit, edit_or_wait, while_waiting
-from policy.tenancy import Unit
-from policy.upgrade.instances import generations, offline_for
-from policy.upgrade.renderings import may_have_generated
+from copyhold.policy.stakater.generated.existing import LiveValues, restore_of
+from copyhold.policy.stakater.generated.fields import RenderedObject, manifests_of
+from copyhold.policy.stakater.generated.status import field_warnings
+from copyhold.policy.stakater.generated.stored import Basis, StoredRendering
+from copyhold.policy.stakater.generated.waiting import WaitingEdit, edit_or_wait, while_waiting
+from copyhold.policy.tenancy import Unit
+from copyhold.policy.upgrade.instances import generations, offline_for
+from copyhold.policy.upgrade.renderings import may_have_generated
 
 CONCURRENT_UNITS = 4
 """The namespaces of one instance that are rendered at once. More would queue before the charts of other instances."""

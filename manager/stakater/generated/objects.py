@@ -3,21 +3,21 @@
 from collections.abc import Mapping
 from dataclasses import replace
 
-from apis.meta import Key, Manifest, Ref
-from apis.problems import Blocked, Forbidden
-from apis.reasons import Reason
-from apis.record import Record
-from manager.common.pacing import gathered
-from manager.kube.interfaces import Resource
-from manager.reconcile.applying.denials import Denials
-from manager.reconcile.planning.live import current_resource, resource_of
-from manager.reconcile.rendering.sources import Inputs
-from policy.kube.capabilities import ServedKind
-from policy.plan.messages.denials import rbac_argument
-from policy.ssa.masking import is_secret
-from policy.ssa.payload import normalise
-from policy.stakater.generated.existing import looked_up, without_token, without_unapplied_keys
-from policy.stakater.generated.fields import Objects, RenderedObject, key_of
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.problems import Blocked, Forbidden
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.reconcile.applying.denials import Denials
+from copyhold.manager.reconcile.planning.live import current_resource, resource_of
+from copyhold.manager.reconcile.rendering.sources import Inputs
+from copyhold.policy.kube.capabilities import ServedKind
+from copyhold.policy.plan.messages.denials import rbac_argument
+from copyhold.policy.ssa.masking import is_secret
+from copyhold.policy.ssa.payload import normalise
+from copyhold.policy.stakater.generated.existing import looked_up, without_token, without_unapplied_keys
+from copyhold.policy.stakater.generated.fields import Objects, RenderedObject, key_of
 
 
 class OwnObjects:

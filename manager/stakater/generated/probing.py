@@ -2,18 +2,18 @@
 
 from contextlib import suppress
 
-from apis.meta import Ref
-from apis.problems import Invalid
-from apis.values import value_class
-from manager.kube.resources import CRDS
-from manager.render.helm.lookup import Lookup
-from manager.stakater.generated.objects import OwnLookup, OwnObjects
-from manager.stakater.generated.sources import ChartSource, GoSource, Output
-from manager.stakater.generated.threads import Lane
-from policy.kube.capabilities import Capabilities
-from policy.rbac.permissions import BINDINGS
-from policy.ssa.masking import is_secret
-from policy.stakater.generated.fields import (
+from copyhold.apis.meta import Ref
+from copyhold.apis.problems import Invalid
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.resources import CRDS
+from copyhold.manager.render.helm.lookup import Lookup
+from copyhold.manager.stakater.generated.objects import OwnLookup, OwnObjects
+from copyhold.manager.stakater.generated.sources import ChartSource, GoSource, Output
+from copyhold.manager.stakater.generated.threads import Lane
+from copyhold.policy.kube.capabilities import Capabilities
+from copyhold.policy.rbac.permissions import BINDINGS
+from copyhold.policy.ssa.masking import is_secret
+from copyhold.policy.stakater.generated.fields import (
     Objects,
     RenderedObject,
     are_equivalent,
@@ -23,8 +23,8 @@ from policy.stakater.generated.fields import (
     settled,
     with_fields_of,
 )
-from policy.stakater.generated.preserved import altered_secrets, rendered_once, with_fixed_keys, with_preserved_keys
-from policy.stakater.generated.status import has_volatile_secret
+from copyhold.policy.stakater.generated.preserved import altered_secrets, rendered_once, with_fixed_keys, with_preserved_keys
+from copyhold.policy.stakater.generated.status import has_volatile_secret
 
 SETTLING_RUNS = 2
 """A chart may generate one password twice, until `lookup` finds the first. Only a second run shows that both then stay."""

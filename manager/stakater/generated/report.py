@@ -2,13 +2,13 @@
 
 from collections.abc import Collection
 
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.reasons import Reason
-from manager.reconcile.rendering.rendered import RenderedInstance
-from policy.stakater.generated.status import reported_warnings, stored_field, warning_messages
-from policy.upgrade.instances import OFFLINE_FOR, offline_for
-from policy.withheld import withhold
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
+from copyhold.policy.stakater.generated.status import reported_warnings, stored_field, warning_messages
+from copyhold.policy.upgrade.instances import OFFLINE_FOR, offline_for
+from copyhold.policy.withheld import withhold
 
 
 def rendering_fields(parent: Parent, rendered: Collection[RenderedInstance]) -> Manifest:

@@ -5,16 +5,16 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from apis.meta import Ref
-from apis.values import value_class
-from manager.render.documents import Document, GoJob
-from manager.render.helm.chart import Release
-from manager.render.helm.charts import Charts, RepositoryUnreachable
-from manager.render.helm.lookup import Lookup
-from manager.render.output import RenderedText
-from policy.kube.capabilities import Capabilities
-from policy.ssa.payload import digest_of
-from policy.stakater.generated.stored import Basis
+from copyhold.apis.meta import Ref
+from copyhold.apis.values import value_class
+from copyhold.manager.render.documents import Document, GoJob
+from copyhold.manager.render.helm.chart import Release
+from copyhold.manager.render.helm.charts import Charts, RepositoryUnreachable
+from copyhold.manager.render.helm.lookup import Lookup
+from copyhold.manager.render.output import RenderedText
+from copyhold.policy.kube.capabilities import Capabilities
+from copyhold.policy.ssa.payload import digest_of
+from copyhold.policy.stakater.generated.stored import Basis
 
 Output = tuple[Sequence[Document], tuple[Ref, ...]]
 """The documents of one rendering, and the Helm hooks that are left out of them."""

@@ -6,17 +6,17 @@ from contextlib import suppress
 from dataclasses import field
 from hashlib import sha256
 
-from apis.kind import Parent
-from apis.meta import GROUP, Manifest, text_at
-from apis.problems import Blocked, Forbidden, Gone, Problem
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.controller.gc import list_parent_uids
-from manager.kube.interfaces import Cluster, ClusterReader
-from manager.kube.resources import SECRETS
-from manager.stakater.generated.threads import ComparisonThreads
-from policy.kube.velero import EXCLUDE_LABEL
-from policy.stakater.generated.stored import StoredRendering, decode, encode
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import GROUP, Manifest, text_at
+from copyhold.apis.problems import Blocked, Forbidden, Gone, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.controller.gc import list_parent_uids
+from copyhold.manager.kube.interfaces import Cluster, ClusterReader
+from copyhold.manager.kube.resources import SECRETS
+from copyhold.manager.stakater.generated.threads import ComparisonThreads
+from copyhold.policy.kube.velero import EXCLUDE_LABEL
+from copyhold.policy.stakater.generated.stored import StoredRendering, decode, encode
 
 RENDERING_OF = f"{GROUP}/rendering-of"
 """The label with the UID of the instance, and the annotation with its name."""

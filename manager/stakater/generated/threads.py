@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from weakref import WeakValueDictionary
 
-from apis.kind import Parent
+from copyhold.apis.kind import Parent
 
 THREADS = 3
 """They share the interpreter's lock with the event loop, so more of them would only slow it down."""

@@ -7,18 +7,18 @@ import asyncio
 
 import structlog
 
-from apis.kind import Parent
-from apis.meta import Manifest, Ref
-from apis.problems import Forbidden, Gone
-from apis.reasons import Reason
-from apis.record import Record
-from apis.stakater.instance import POLICY
-from manager.kube.interfaces import Actor, ClusterReader, Resource
-from manager.reconcile.context import ReconcileContext
-from manager.reconcile.state import ParentState
-from policy.account import account
-from policy.ssa.ownership import controller_of
-from policy.stakater.frozen import left_by_template_operator
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.problems import Forbidden, Gone
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.stakater.instance import POLICY
+from copyhold.manager.kube.interfaces import Actor, ClusterReader, Resource
+from copyhold.manager.reconcile.context import ReconcileContext
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.policy.account import account
+from copyhold.policy.ssa.ownership import controller_of
+from copyhold.policy.stakater.frozen import left_by_template_operator
 
 log = structlog.get_logger("copyhold")
 

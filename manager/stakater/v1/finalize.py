@@ -2,16 +2,16 @@
 
 from collections.abc import Mapping
 
-from apis.meta import Key
-from manager.reconcile.applying.apply import Save
-from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.planning.plan_context import PlanRequest
-from manager.reconcile.planning.planner import propose_nothing
-from manager.reconcile.pruning.prune import prune_all
-from manager.reconcile.state import ParentState
-from policy.plan.decide import Decision
-from policy.plan.order import Plan
-from policy.stakater.v1deletion import has_same_parents, leave
+from copyhold.apis.meta import Key
+from copyhold.manager.reconcile.applying.apply import Save
+from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.planning.plan_context import PlanRequest
+from copyhold.manager.reconcile.planning.planner import propose_nothing
+from copyhold.manager.reconcile.pruning.prune import prune_all
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.policy.plan.decide import Decision
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.stakater.v1deletion import has_same_parents, leave
 
 
 async def finalize(ctx: ReconcileContext, state: ParentState, write: Save) -> Result:

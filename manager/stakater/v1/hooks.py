@@ -1,12 +1,12 @@
 """The reconciler hooks for v1 and legacy instances."""
 
-from manager.reconcile.context import ReconcileContext
-from manager.reconcile.hooks import Hooks
-from manager.reconcile.state import ParentState
-from manager.stakater.v1.adopt import adopt
-from manager.stakater.v1.finalize import finalize
-from manager.stakater.v1.kept import disown_kept
-from manager.stakater.v1.report import report
+from copyhold.manager.reconcile.context import ReconcileContext
+from copyhold.manager.reconcile.hooks import Hooks
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.stakater.v1.adopt import adopt
+from copyhold.manager.stakater.v1.finalize import finalize
+from copyhold.manager.stakater.v1.kept import disown_kept
+from copyhold.manager.stakater.v1.report import report
 
 
 async def _prepare(ctx: ReconcileContext, state: ParentState) -> None:

@@ -2,18 +2,18 @@
 
 import structlog
 
-from apis.problems import Problem
-from manager.common.pacing import gathered
-from manager.reconcile.applying.ssa import patch, read_unchanged_metadata
-from manager.reconcile.context import ReconcileContext
-from manager.reconcile.planning.plan_context import PlanRequest
-from manager.reconcile.planning.planner import propose_nothing
-from manager.reconcile.state import ParentState
-from policy.plan.decide import Decision, Owner
-from policy.ssa.entries import pinned
-from policy.ssa.ownership import without_owner
-from policy.stakater.kept import is_kept, own_controller
-from policy.upgrade.instances import REFERENCES_CHECKED, needs_reference_check
+from copyhold.apis.problems import Problem
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.reconcile.applying.ssa import patch, read_unchanged_metadata
+from copyhold.manager.reconcile.context import ReconcileContext
+from copyhold.manager.reconcile.planning.plan_context import PlanRequest
+from copyhold.manager.reconcile.planning.planner import propose_nothing
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.policy.plan.decide import Decision, Owner
+from copyhold.policy.ssa.entries import pinned
+from copyhold.policy.ssa.ownership import without_owner
+from copyhold.policy.stakater.kept import is_kept, own_controller
+from copyhold.policy.upgrade.instances import REFERENCES_CHECKED, needs_reference_check
 
 log = structlog.get_logger("copyhold")
 

@@ -3,20 +3,20 @@
 import asyncio
 from collections.abc import Iterator, Sequence
 
-from apis.meta import Manifest, Ref
-from apis.problems import Blocked, Problem
-from apis.reasons import Reason
-from apis.stakater.template import Mapping
-from apis.values import value_class
-from manager.reconcile.rendering.rendered import MappedObject
-from manager.render.documents import Document
-from manager.stakater.errors import with_reason
-from manager.stakater.v1.request import RenderRequest
-from manager.stakater.v1.sources import SourceObjects
-from policy.copies import copy_of
-from policy.plan.sources.feedback import is_ancestor, screen
-from policy.ssa.lineage import Lineage, query_id
-from policy.stakater.tenants import check_mapping
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.problems import Blocked, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.stakater.template import Mapping
+from copyhold.apis.values import value_class
+from copyhold.manager.reconcile.rendering.rendered import MappedObject
+from copyhold.manager.render.documents import Document
+from copyhold.manager.stakater.errors import with_reason
+from copyhold.manager.stakater.v1.request import RenderRequest
+from copyhold.manager.stakater.v1.sources import SourceObjects
+from copyhold.policy.copies import copy_of
+from copyhold.policy.plan.sources.feedback import is_ancestor, screen
+from copyhold.policy.ssa.lineage import Lineage, query_id
+from copyhold.policy.stakater.tenants import check_mapping
 
 PLACE = "resourceMappings"
 """The prefix of a copy's source, as in `resourceMappings.secrets[0]`."""

@@ -3,26 +3,26 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
-from apis.problems import Blocked, Invalid, Problem
-from apis.reasons import Reason
-from apis.stakater.template import SetValue
-from manager.common.pacing import gathered
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.render.documents import ChartJob, ChartTexts, Document
-from manager.render.helm.chart import ChartRef, Release
-from manager.render.helm.lookup import Lookup
-from manager.stakater.chart_output import parse_chart
-from manager.stakater.errors import with_reason
-from manager.stakater.generated.keeper import Keeper
-from manager.stakater.generated.sources import Output, chart_source
-from manager.stakater.library import library
-from manager.stakater.v1.request import REPOSITORY, RenderRequest
-from manager.stakater.v1.sources import SourceObjects
-from manager.stakater.v1.texts import Answers, objects
-from policy.kube.capabilities import Capabilities
-from policy.stakater.hooks import installs
-from policy.stakater.keys import ENCODED, text
-from policy.substitution import EXPRESSION, is_null
+from copyhold.apis.problems import Blocked, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.stakater.template import SetValue
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.render.documents import ChartJob, ChartTexts, Document
+from copyhold.manager.render.helm.chart import ChartRef, Release
+from copyhold.manager.render.helm.lookup import Lookup
+from copyhold.manager.stakater.chart_output import parse_chart
+from copyhold.manager.stakater.errors import with_reason
+from copyhold.manager.stakater.generated.keeper import Keeper
+from copyhold.manager.stakater.generated.sources import Output, chart_source
+from copyhold.manager.stakater.library import library
+from copyhold.manager.stakater.v1.request import REPOSITORY, RenderRequest
+from copyhold.manager.stakater.v1.sources import SourceObjects
+from copyhold.manager.stakater.v1.texts import Answers, objects
+from copyhold.policy.kube.capabilities import Capabilities
+from copyhold.policy.stakater.hooks import installs
+from copyhold.policy.stakater.keys import ENCODED, text
+from copyhold.policy.substitution import EXPRESSION, is_null
 
 
 async def render_releases(

@@ -5,25 +5,25 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from datetime import datetime
 
-from apis.intent import Group, Intent
-from apis.problems import Invalid, Problem
-from apis.reasons import Reason
-from manager.kube.interfaces import ClusterReader, Resource
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.rendering.rendered import RenderedInstance, ResolvedParameter
-from manager.reconcile.rendering.sources import Inputs
-from manager.render.documents import Document
-from manager.stakater.generated.keeper import Keeper, keeper_for
-from manager.stakater.library import library
-from manager.stakater.v1.mappings import Copies, copies
-from manager.stakater.v1.releases import render_releases
-from manager.stakater.v1.request import Chosen, RenderRequest, ask, choose
-from manager.stakater.v1.sources import SourceObjects
-from manager.stakater.v1.texts import gotemplates, manifests
-from policy.stakater.frozen import may_freeze
-from policy.stakater.v1write_options import stays, write_options
-from policy.tenancy import Unit
-from policy.upgrade.instances import former_texts, v1_kept_for
+from copyhold.apis.intent import Group, Intent
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.interfaces import ClusterReader, Resource
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.rendering.rendered import RenderedInstance, ResolvedParameter
+from copyhold.manager.reconcile.rendering.sources import Inputs
+from copyhold.manager.render.documents import Document
+from copyhold.manager.stakater.generated.keeper import Keeper, keeper_for
+from copyhold.manager.stakater.library import library
+from copyhold.manager.stakater.v1.mappings import Copies, copies
+from copyhold.manager.stakater.v1.releases import render_releases
+from copyhold.manager.stakater.v1.request import Chosen, RenderRequest, ask, choose
+from copyhold.manager.stakater.v1.sources import SourceObjects
+from copyhold.manager.stakater.v1.texts import gotemplates, manifests
+from copyhold.policy.stakater.frozen import may_freeze
+from copyhold.policy.stakater.v1write_options import stays, write_options
+from copyhold.policy.tenancy import Unit
+from copyhold.policy.upgrade.instances import former_texts, v1_kept_for
 
 
 async def render_instances(

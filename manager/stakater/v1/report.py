@@ -9,18 +9,18 @@ from contextlib import suppress
 from dataclasses import field, replace
 from typing import Any
 
-from apis.meta import Key, Manifest
-from apis.problems import Invalid, Problem
-from apis.reasons import Reason
-from apis.record import SHARED, Record
-from apis.stakater.clustertemplateinstance import ADDS_SYSTEM_NAMESPACES
-from apis.values import value_class
-from manager.reconcile.rendering.rendered import MappedObject, RenderedInstance
-from manager.reconcile.reporting.status import StatusInput, condition, conditions, failed_to, line, next_parents
-from manager.stakater.generated.report import rendering_fields, warnings
-from policy.stakater.frozen import frozen_namespaces
-from policy.stakater.hashes import manifests_hash, mapping_hash
-from policy.stakater.v1status import (
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED, Record
+from copyhold.apis.stakater.clustertemplateinstance import ADDS_SYSTEM_NAMESPACES
+from copyhold.apis.values import value_class
+from copyhold.manager.reconcile.rendering.rendered import MappedObject, RenderedInstance
+from copyhold.manager.reconcile.reporting.status import StatusInput, condition, conditions, failed_to, line, next_parents
+from copyhold.manager.stakater.generated.report import rendering_fields, warnings
+from copyhold.policy.stakater.frozen import frozen_namespaces
+from copyhold.policy.stakater.hashes import manifests_hash, mapping_hash
+from copyhold.policy.stakater.v1status import (
     Entries,
     UnitStatus,
     V1State,
@@ -32,7 +32,7 @@ from policy.stakater.v1status import (
     outcome,
     truncate_entries,
 )
-from policy.upgrade.instances import KEPT_FOR, REFERENCES_CHECKED, needs_reference_check, v1_kept_for
+from copyhold.policy.upgrade.instances import KEPT_FOR, REFERENCES_CHECKED, needs_reference_check, v1_kept_for
 
 
 def report(standing: StatusInput) -> Manifest:

@@ -2,18 +2,18 @@
 
 from collections.abc import Callable
 
-from apis.intent import Instance
-from apis.kind import find
-from apis.meta import Manifest, Ref
-from apis.problems import Blocked
-from apis.reasons import Reason
-from apis.stakater.template import Helm, Resources, Template
-from apis.values import value_class
-from manager.render.documents import ChartTexts
-from policy.stakater.parameters import resolve_values, unset
-from policy.stakater.tenants import tenant_of
-from policy.substitution import Values
-from policy.tenancy import Tenancy, Unit
+from copyhold.apis.intent import Instance
+from copyhold.apis.kind import find
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.apis.stakater.template import Helm, Resources, Template
+from copyhold.apis.values import value_class
+from copyhold.manager.render.documents import ChartTexts
+from copyhold.policy.stakater.parameters import resolve_values, unset
+from copyhold.policy.stakater.tenants import tenant_of
+from copyhold.policy.substitution import Values
+from copyhold.policy.tenancy import Tenancy, Unit
 
 REPOSITORY = "chart.repository"
 

@@ -1,11 +1,11 @@
 """Reads and watches the Secrets and ConfigMaps that a v1 Template refers to, once per reconcile and as the ServiceAccount."""
 
-from apis.meta import ACCOUNTS_NAMESPACE, Manifest
-from apis.problems import Blocked, Problem
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.reconcile.rendering.sources import Inputs, Source
-from manager.stakater.errors import with_reason
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE, Manifest
+from copyhold.apis.problems import Blocked, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.reconcile.rendering.sources import Inputs, Source
+from copyhold.manager.stakater.errors import with_reason
 
 
 @value_class

@@ -8,10 +8,10 @@ from collections.abc import Sequence
 
 import structlog
 
-from apis.kind import Parent, find
-from apis.meta import Key, Manifest
-from manager.stakater.finalizers import desired_finalizers, write
-from manager.stakater.library import TemplateLoop
+from copyhold.apis.kind import Parent, find
+from copyhold.apis.meta import Key, Manifest
+from copyhold.manager.stakater.finalizers import desired_finalizers, write
+from copyhold.manager.stakater.library import TemplateLoop
 
 log = structlog.get_logger("copyhold")
 

@@ -3,17 +3,17 @@
 from collections.abc import Sequence
 from datetime import datetime
 
-from apis.problems import Invalid, Problem
-from apis.reasons import Reason
-from manager.common.pacing import gathered
-from manager.render.documents import Document, GoJob, SubstitutionJob
-from manager.render.output import RenderedText
-from manager.render.pool import Renderer
-from manager.stakater.errors import with_reason
-from manager.stakater.generated.keeper import Keeper
-from manager.stakater.generated.sources import GoSource, Output, go_basis
-from manager.stakater.v1.request import RenderRequest
-from policy.plan.placement import check_document
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.render.documents import Document, GoJob, SubstitutionJob
+from copyhold.manager.render.output import RenderedText
+from copyhold.manager.render.pool import Renderer
+from copyhold.manager.stakater.errors import with_reason
+from copyhold.manager.stakater.generated.keeper import Keeper
+from copyhold.manager.stakater.generated.sources import GoSource, Output, go_basis
+from copyhold.manager.stakater.v1.request import RenderRequest
+from copyhold.policy.plan.placement import check_document
 
 Answers = list[list[Document] | Problem]
 """One result for each render request, in order. A source that the Template omits has no documents."""

@@ -6,20 +6,20 @@ from dataclasses import replace
 from datetime import datetime
 from typing import Any, Final
 
-from apis.intent import Family
-from apis.meta import Manifest
-from apis.problems import Invalid, Problem, Unavailable
-from apis.reasons import Reason
-from apis.stakater.v2template import KIND, Helm, ParameterType, TemplateSpec
-from manager.kube.interfaces import Actor
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.stakater.library import library
-from manager.stakater.v2.documents import GOTEMPLATE, VALUES, Engines, TemplateData
-from manager.stakater.v2.values import check_secrets
-from policy.account import of_family
-from policy.stakater.v2labels import write_options
-from policy.stakater.v2parameters import check_literals, literals
-from policy.stakater.v2template import TemplateVerdict
+from copyhold.apis.intent import Family
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.stakater.v2template import KIND, Helm, ParameterType, TemplateSpec
+from copyhold.manager.kube.interfaces import Actor
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.stakater.library import library
+from copyhold.manager.stakater.v2.documents import GOTEMPLATE, VALUES, Engines, TemplateData
+from copyhold.manager.stakater.v2.values import check_secrets
+from copyhold.policy.account import of_family
+from copyhold.policy.stakater.v2labels import write_options
+from copyhold.policy.stakater.v2parameters import check_literals, literals
+from copyhold.policy.stakater.v2template import TemplateVerdict
 
 INSTANCE: Final = "instance"
 """The name of the instance in a dry run."""

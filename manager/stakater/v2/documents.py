@@ -6,26 +6,26 @@ from datetime import datetime
 from functools import partial
 from typing import Any
 
-from apis.problems import Blocked, Invalid, Problem
-from apis.reasons import Reason
-from apis.stakater.v2template import Helm, TemplateSpec
-from apis.values import value_class
-from manager.render.documents import Document, GoJob
-from manager.render.helm.chart import ChartRef
-from manager.render.helm.charts import Charts
-from manager.render.helm.lookup import Lookup
-from manager.render.output import RenderedText
-from manager.render.pool import Renderer
-from manager.stakater.chart_output import parse_chart
-from manager.stakater.errors import with_reason
-from manager.stakater.generated.sources import ChartSource, GoSource, Output, chart_source, go_basis
-from manager.stakater.library import Library
-from manager.stakater.v2.release import ReadSecret, chart_of, release_of
-from policy.kube.capabilities import Capabilities
-from policy.plan.placement import check_document
-from policy.ssa.payload import digest_of
-from policy.stakater.generated.stored import Basis
-from policy.stakater.hooks import hook_ref, is_hook
+from copyhold.apis.problems import Blocked, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.stakater.v2template import Helm, TemplateSpec
+from copyhold.apis.values import value_class
+from copyhold.manager.render.documents import Document, GoJob
+from copyhold.manager.render.helm.chart import ChartRef
+from copyhold.manager.render.helm.charts import Charts
+from copyhold.manager.render.helm.lookup import Lookup
+from copyhold.manager.render.output import RenderedText
+from copyhold.manager.render.pool import Renderer
+from copyhold.manager.stakater.chart_output import parse_chart
+from copyhold.manager.stakater.errors import with_reason
+from copyhold.manager.stakater.generated.sources import ChartSource, GoSource, Output, chart_source, go_basis
+from copyhold.manager.stakater.library import Library
+from copyhold.manager.stakater.v2.release import ReadSecret, chart_of, release_of
+from copyhold.policy.kube.capabilities import Capabilities
+from copyhold.policy.plan.placement import check_document
+from copyhold.policy.ssa.payload import digest_of
+from copyhold.policy.stakater.generated.stored import Basis
+from copyhold.policy.stakater.hooks import hook_ref, is_hook
 
 MOST = 500
 """The maximum number of objects of one instance. The status cannot list more, and an unlisted one could not be pruned."""

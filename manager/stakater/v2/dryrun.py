@@ -3,18 +3,18 @@
 import asyncio
 from collections.abc import Collection, Iterator
 
-from apis.meta import Key
-from apis.problems import Blocked, Gone, Problem, Stale
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.reconcile.applying.denials import Denials
-from manager.reconcile.applying.ssa import dry_run as ask
-from manager.reconcile.context import ReconcileContext, Wait
-from manager.reconcile.planning.live import resource_of
-from manager.reconcile.planning.plan_context import UnitProblem
-from manager.reconcile.planning.planner import Proposal
-from policy.plan.decide import Decision, Verb
-from policy.plan.order import Plan
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Blocked, Gone, Problem, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.reconcile.applying.denials import Denials
+from copyhold.manager.reconcile.applying.ssa import dry_run as ask
+from copyhold.manager.reconcile.context import ReconcileContext, Wait
+from copyhold.manager.reconcile.planning.live import resource_of
+from copyhold.manager.reconcile.planning.plan_context import UnitProblem
+from copyhold.manager.reconcile.planning.planner import Proposal
+from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.plan.order import Plan
 
 WAITS = frozenset({Reason.FOREIGN, Reason.PROTECTED, Reason.TAKEN_OVER})
 """Conflicts that end when the object changes. Copyhold's regular watches do not report that change."""

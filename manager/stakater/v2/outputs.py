@@ -3,23 +3,23 @@
 import asyncio
 from collections.abc import Iterable, Mapping
 
-from apis.kind import Parent
-from apis.meta import Key, Manifest
-from apis.problems import Blocked, Gone, Invalid, Problem
-from apis.reasons import Reason
-from apis.record import Record
-from apis.values import value_class
-from manager.kube.interfaces import Actor, Cluster, Resource
-from manager.reconcile.context import ReconcileContext
-from manager.reconcile.planning.live import current_resource, resource_of
-from manager.reconcile.rendering.rendered import RenderedInstance
-from manager.reconcile.rendering.sources import Source
-from manager.reconcile.state import ParentState
-from manager.reconcile.storage.recover import recover
-from policy.account import account
-from policy.kube.jsonpath import VisitBudget
-from policy.stakater.outputs import MAX_VISITS, Extracted, context_of, extract, join_outputs, sources, visible_parameters
-from policy.stakater.v2labels import INSTANCE_UID
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Blocked, Gone, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.interfaces import Actor, Cluster, Resource
+from copyhold.manager.reconcile.context import ReconcileContext
+from copyhold.manager.reconcile.planning.live import current_resource, resource_of
+from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
+from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.storage.recover import recover
+from copyhold.policy.account import account
+from copyhold.policy.kube.jsonpath import VisitBudget
+from copyhold.policy.stakater.outputs import MAX_VISITS, Extracted, context_of, extract, join_outputs, sources, visible_parameters
+from copyhold.policy.stakater.v2labels import INSTANCE_UID
 
 
 @value_class

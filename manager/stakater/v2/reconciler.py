@@ -14,12 +14,12 @@ from functools import partial
 
 import structlog
 
-from apis.instance_keys import OUTPUT_FINALIZER
-from apis.meta import Key, Manifest
-from apis.problems import Problem, Unavailable
-from apis.reasons import Reason
-from apis.stakater.v2status import FallbackReason
-from manager.reconcile.applying.apply import (
+from copyhold.apis.instance_keys import OUTPUT_FINALIZER
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.stakater.v2status import FallbackReason
+from copyhold.manager.reconcile.applying.apply import (
     MAX_ATTEMPTS,
     ApplyHooks,
     apply_plan,
@@ -30,26 +30,26 @@ from manager.reconcile.applying.apply import (
     set_finalizer,
     throttle_repairs,
 )
-from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.interruption import Interruption
-from manager.reconcile.planning.planner import Proposal
-from manager.reconcile.pruning.finalize import give_up_without_account
-from manager.reconcile.pruning.prune import prune, prune_all
-from manager.reconcile.rendering.rendered import RenderedInstance
-from manager.reconcile.state import WHOLE, ParentState
-from manager.reconcile.storage.inventory import without_inventory
-from manager.stakater.library import library, unenforced
-from manager.stakater.v2.dryrun import DryRunVerdict, dry_run
-from manager.stakater.v2.outputs import OutputValues, discover, parameters_of, read_outputs
-from manager.stakater.v2.report import build_status, resolved_parameters
-from policy.kube.contents import has_data
-from policy.kube.timestamps import format_time
-from policy.plan.decide import Decision, Verb
-from policy.plan.order import Plan, in_apply_order
-from policy.plan.writing.backoff import FORBIDDEN_CAP
-from policy.removal.evidence import NO_APPLIES
-from policy.stakater.frozen import mode
-from policy.stakater.v2status import (
+from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.interruption import Interruption
+from copyhold.manager.reconcile.planning.planner import Proposal
+from copyhold.manager.reconcile.pruning.finalize import give_up_without_account
+from copyhold.manager.reconcile.pruning.prune import prune, prune_all
+from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
+from copyhold.manager.reconcile.state import WHOLE, ParentState
+from copyhold.manager.reconcile.storage.inventory import without_inventory
+from copyhold.manager.stakater.library import library, unenforced
+from copyhold.manager.stakater.v2.dryrun import DryRunVerdict, dry_run
+from copyhold.manager.stakater.v2.outputs import OutputValues, discover, parameters_of, read_outputs
+from copyhold.manager.stakater.v2.report import build_status, resolved_parameters
+from copyhold.policy.kube.contents import has_data
+from copyhold.policy.kube.timestamps import format_time
+from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.plan.order import Plan, in_apply_order
+from copyhold.policy.plan.writing.backoff import FORBIDDEN_CAP
+from copyhold.policy.removal.evidence import NO_APPLIES
+from copyhold.policy.stakater.frozen import mode
+from copyhold.policy.stakater.v2status import (
     Stage,
     StageFailure,
     Summary,
@@ -62,7 +62,7 @@ from policy.stakater.v2status import (
     tracked_kinds,
     undisposed,
 )
-from policy.withheld import withhold
+from copyhold.policy.withheld import withhold
 
 log = structlog.get_logger("copyhold")
 

@@ -3,13 +3,13 @@
 from collections.abc import Awaitable, Callable
 from typing import Final
 
-from apis.meta import Manifest
-from apis.problems import Blocked, Invalid, Problem
-from apis.reasons import Reason
-from apis.stakater.v2template import Helm, HelmVersion, Repository
-from manager.render.helm.chart import ChartRef, Release
-from manager.stakater.errors import with_reason
-from policy.stakater.keys import ENCODED, content, text
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.stakater.v2template import Helm, HelmVersion, Repository
+from copyhold.manager.render.helm.chart import ChartRef, Release
+from copyhold.manager.stakater.errors import with_reason
+from copyhold.policy.stakater.keys import ENCODED, content, text
 
 MAJOR: Final = {HelmVersion.V3: 3, HelmVersion.V4: 4}
 LONGEST: Final = 53

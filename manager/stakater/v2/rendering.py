@@ -7,28 +7,28 @@ from datetime import datetime
 from functools import partial
 from typing import Any
 
-from apis.intent import Group, Instance, Intent, ParameterValue
-from apis.kind import Parent
-from apis.meta import Key, Manifest, Ref
-from apis.problems import Blocked, Invalid, Problem
-from apis.reasons import Reason
-from apis.stakater.v2template import KIND, TemplateSpec
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.rendering.rendered import RenderedInstance, ResolvedParameter
-from manager.reconcile.rendering.sources import Inputs
-from manager.render.documents import Document
-from manager.stakater.generated.keeper import keeper_for
-from manager.stakater.library import library
-from manager.stakater.v2.documents import Engines, TemplateData, executing
-from manager.stakater.v2.values import SECRETS, ValueReader
-from policy.stakater.v2labels import add_labels, check_deletion_policy, write_options
-from policy.stakater.v2lineage import Ancestry
-from policy.stakater.v2parameters import check, fallback, resolve
-from policy.stakater.v2targets import check_confined, check_output, check_target, may_be_confined
-from policy.tenancy import Unit, labels_of
-from policy.upgrade.instances import v2_kept_for
-from policy.upgrade.templates import stays_closed
-from policy.withheld import withhold
+from copyhold.apis.intent import Group, Instance, Intent, ParameterValue
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.problems import Blocked, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.stakater.v2template import KIND, TemplateSpec
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.rendering.rendered import RenderedInstance, ResolvedParameter
+from copyhold.manager.reconcile.rendering.sources import Inputs
+from copyhold.manager.render.documents import Document
+from copyhold.manager.stakater.generated.keeper import keeper_for
+from copyhold.manager.stakater.library import library
+from copyhold.manager.stakater.v2.documents import Engines, TemplateData, executing
+from copyhold.manager.stakater.v2.values import SECRETS, ValueReader
+from copyhold.policy.stakater.v2labels import add_labels, check_deletion_policy, write_options
+from copyhold.policy.stakater.v2lineage import Ancestry
+from copyhold.policy.stakater.v2parameters import check, fallback, resolve
+from copyhold.policy.stakater.v2targets import check_confined, check_output, check_target, may_be_confined
+from copyhold.policy.tenancy import Unit, labels_of
+from copyhold.policy.upgrade.instances import v2_kept_for
+from copyhold.policy.upgrade.templates import stays_closed
+from copyhold.policy.withheld import withhold
 
 
 async def render_instances(

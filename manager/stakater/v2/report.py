@@ -4,16 +4,16 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import Any
 
-from apis.meta import Manifest, text_at
-from apis.stakater.v2status import MATCHED_MAX
-from manager.reconcile.rendering.rendered import RenderedInstance, ResolvedParameter
-from manager.reconcile.reporting.status import next_parents
-from manager.reconcile.state import ParentState
-from manager.stakater.generated.report import rendering_fields, warnings
-from manager.stakater.v2.outputs import OutputValues
-from policy.stakater.outputs import text
-from policy.stakater.v2status import Stage, Summary, build_conditions, phase_of, rendered_resources, skipped_hooks
-from policy.upgrade.instances import KEPT_FOR, OLD_LISTS, v2_kept_for
+from copyhold.apis.meta import Manifest, text_at
+from copyhold.apis.stakater.v2status import MATCHED_MAX
+from copyhold.manager.reconcile.rendering.rendered import RenderedInstance, ResolvedParameter
+from copyhold.manager.reconcile.reporting.status import next_parents
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.stakater.generated.report import rendering_fields, warnings
+from copyhold.manager.stakater.v2.outputs import OutputValues
+from copyhold.policy.stakater.outputs import text
+from copyhold.policy.stakater.v2status import Stage, Summary, build_conditions, phase_of, rendered_resources, skipped_hooks
+from copyhold.policy.upgrade.instances import KEPT_FOR, OLD_LISTS, v2_kept_for
 
 
 def build_status(

@@ -7,15 +7,15 @@ from datetime import datetime
 
 import structlog
 
-from apis.meta import Key, Manifest
-from apis.stakater.v2template import KIND
-from apis.values import value_class
-from manager.stakater.finalizers import desired_finalizers, write
-from manager.stakater.library import TemplateLoop, unenforced
-from manager.stakater.v2.check import check_template
-from policy.kube.timestamps import format_time
-from policy.stakater.frozen import mode
-from policy.stakater.v2template import TemplateVerdict, template_status
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.stakater.v2template import KIND
+from copyhold.apis.values import value_class
+from copyhold.manager.stakater.finalizers import desired_finalizers, write
+from copyhold.manager.stakater.library import TemplateLoop, unenforced
+from copyhold.manager.stakater.v2.check import check_template
+from copyhold.policy.kube.timestamps import format_time
+from copyhold.policy.stakater.frozen import mode
+from copyhold.policy.stakater.v2template import TemplateVerdict, template_status
 
 log = structlog.get_logger("copyhold")
 

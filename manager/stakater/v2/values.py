@@ -5,20 +5,20 @@ from collections.abc import Collection, Sequence
 from dataclasses import field, replace
 from typing import Any, Final, Self
 
-from apis.intent import Identity, KeyRef, ObjectRef, ParameterValue
-from apis.meta import Manifest
-from apis.problems import Blocked, Invalid, Problem
-from apis.reasons import Reason
-from apis.values import value_class
-from manager.kube.interfaces import Resource
-from manager.kube.resources import NAMESPACES, SERVICE_ACCOUNTS
-from manager.reconcile.rendering.sources import Inputs, Source
-from manager.stakater.errors import with_reason
-from policy.account import Accounts, resolve_account
-from policy.plan.sources.feedback import Screened, screen
-from policy.ssa.lineage import query_id
-from policy.stakater.keys import text as text_of
-from policy.stakater.v2sources import (
+from copyhold.apis.intent import Identity, KeyRef, ObjectRef, ParameterValue
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.kube.resources import NAMESPACES, SERVICE_ACCOUNTS
+from copyhold.manager.reconcile.rendering.sources import Inputs, Source
+from copyhold.manager.stakater.errors import with_reason
+from copyhold.policy.account import Accounts, resolve_account
+from copyhold.policy.plan.sources.feedback import Screened, screen
+from copyhold.policy.ssa.lineage import query_id
+from copyhold.policy.stakater.keys import text as text_of
+from copyhold.policy.stakater.v2sources import (
     SourceNotFound,
     check_same_tenant,
     check_scope,

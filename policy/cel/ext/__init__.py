@@ -1,6 +1,6 @@
 """The extension libraries of cel-go and Kubernetes, one per module."""
 
-from policy.cel.ext import (
+from copyhold.policy.cel.ext import (
     authorizer,
     cidr,
     encoders,
@@ -16,7 +16,7 @@ from policy.cel.ext import (
     strings,
     url,
 )
-from policy.cel.library import Library
+from copyhold.policy.cel.library import Library
 
 LIBRARIES: tuple[Library, ...] = (
     authorizer.LIBRARY,

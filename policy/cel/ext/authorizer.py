@@ -8,13 +8,13 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import ClassVar, Final
 
-from apis.values import value_class
-from policy.cel.budget import Budget
-from policy.cel.error import CelError
-from policy.cel.ext.formats import CHECKS
-from policy.cel.library import Function, Library, member
-from policy.cel.types import BOOL, STRING, Type, opaque
-from policy.cel.values import Opaque
+from copyhold.apis.values import value_class
+from copyhold.policy.cel.budget import Budget
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.ext.formats import CHECKS
+from copyhold.policy.cel.library import Function, Library, member
+from copyhold.policy.cel.types import BOOL, STRING, Type, opaque
+from copyhold.policy.cel.values import Opaque
 
 AUTHORIZER = opaque("kubernetes.authorization.Authorizer")
 PATH_CHECK = opaque("kubernetes.authorization.PathCheck")

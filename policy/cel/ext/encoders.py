@@ -3,10 +3,10 @@
 import binascii
 import re
 
-from policy.cel.budget import Budget
-from policy.cel.error import CelError
-from policy.cel.library import Function, Library, globally
-from policy.cel.types import BYTES, STRING
+from copyhold.policy.cel.budget import Budget
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.library import Function, Library, globally
+from copyhold.policy.cel.types import BYTES, STRING
 
 _ALPHABET = re.compile(r"[A-Za-z0-9+/]*(={0,2})")
 

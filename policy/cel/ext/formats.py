@@ -6,12 +6,12 @@ from collections.abc import Callable, Mapping
 from types import MappingProxyType
 from typing import ClassVar, Final
 
-from apis.values import value_class
-from policy.cel.budget import Budget
-from policy.cel.ext import url
-from policy.cel.library import Function, Library, globally, member
-from policy.cel.types import STRING, Type, list_of, opaque, optional_of
-from policy.cel.values import ABSENT, Opaque, Optional
+from copyhold.apis.values import value_class
+from copyhold.policy.cel.budget import Budget
+from copyhold.policy.cel.ext import url
+from copyhold.policy.cel.library import Function, Library, globally, member
+from copyhold.policy.cel.types import STRING, Type, list_of, opaque, optional_of
+from copyhold.policy.cel.values import ABSENT, Opaque, Optional
 
 TYPE = opaque("kubernetes.NamedFormat")
 

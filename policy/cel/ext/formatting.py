@@ -9,10 +9,10 @@ from collections.abc import Callable, Mapping, Sequence
 from decimal import Decimal
 from typing import Any, Final
 
-from policy.cel.budget import Budget
-from policy.cel.error import CelError
-from policy.cel.times import Duration, Timestamp
-from policy.cel.values import TypeValue, UInt, entries, name_of, normal
+from copyhold.policy.cel.budget import Budget
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.times import Duration, Timestamp
+from copyhold.policy.cel.values import TypeValue, UInt, entries, name_of, normal
 
 PRECISION: Final = 6  # the default number of digits after the decimal point
 DEEPEST: Final = 64  # the maximum nesting of lists and maps

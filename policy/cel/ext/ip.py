@@ -3,11 +3,11 @@
 import ipaddress
 from typing import ClassVar
 
-from apis.values import value_class
-from policy.cel.error import CelError
-from policy.cel.library import Function, Library, globally, member
-from policy.cel.types import BOOL, INT, STRING, Type, opaque
-from policy.cel.values import Opaque
+from copyhold.apis.values import value_class
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.library import Function, Library, globally, member
+from copyhold.policy.cel.types import BOOL, INT, STRING, Type, opaque
+from copyhold.policy.cel.values import Opaque
 
 TYPE = opaque("net.IP")
 LONGEST = 64  # characters; every valid address is shorter

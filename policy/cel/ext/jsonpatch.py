@@ -1,8 +1,8 @@
 """The Kubernetes function `jsonpatch.escapeKey`, which escapes a key for use in a JSON pointer."""
 
-from policy.cel.budget import Budget
-from policy.cel.library import Function, Library, globally
-from policy.cel.types import STRING
+from copyhold.policy.cel.budget import Budget
+from copyhold.policy.cel.library import Function, Library, globally
+from copyhold.policy.cel.types import STRING
 
 
 def escape_key(budget: Budget, key: str) -> str:

@@ -7,14 +7,14 @@ from math import isnan
 from operator import le
 from typing import Any, Final
 
-from policy.cel.budget import READ, Budget
-from policy.cel.error import CelError, Exhausted
-from policy.cel.ext.seen import Seen
-from policy.cel.library import Fresh, Function, Library, Macro, globally, member
-from policy.cel.syntax import Bind, Call, Loop, Name, Node, ParseError
-from policy.cel.times import Duration, Timestamp, duration
-from policy.cel.types import BOOL, BYTES, DOUBLE, DURATION, DYN, INT, STRING, TIMESTAMP, UINT, T, Type, list_of
-from policy.cel.values import INT_MAX, INT_MIN, UINT_MAX, UInt, compare, equal, name_of, normal
+from copyhold.policy.cel.budget import READ, Budget
+from copyhold.policy.cel.error import CelError, Exhausted
+from copyhold.policy.cel.ext.seen import Seen
+from copyhold.policy.cel.library import Fresh, Function, Library, Macro, globally, member
+from copyhold.policy.cel.syntax import Bind, Call, Loop, Name, Node, ParseError
+from copyhold.policy.cel.times import Duration, Timestamp, duration
+from copyhold.policy.cel.types import BOOL, BYTES, DOUBLE, DURATION, DYN, INT, STRING, TIMESTAMP, UINT, T, Type, list_of
+from copyhold.policy.cel.values import INT_MAX, INT_MIN, UINT_MAX, UInt, compare, equal, name_of, normal
 
 SORTABLE: Final = (INT, UINT, DOUBLE, BOOL, DURATION, TIMESTAMP, STRING, BYTES)
 """The types of values that have an order."""

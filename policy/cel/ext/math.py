@@ -4,12 +4,12 @@ import math
 from collections.abc import Callable, Sequence
 from typing import Any, Final
 
-from policy.cel.budget import Budget
-from policy.cel.error import CelError
-from policy.cel.library import Expander, Fresh, Function, Library, Macro, Overload, globally
-from policy.cel.syntax import Call, Constant, ListItem, ListOf, MapOf, Name, Node, ParseError
-from policy.cel.types import BOOL, DOUBLE, DYN, INT, UINT, Type, list_of
-from policy.cel.values import INT_MAX, INT_MIN, UINT_MAX, UInt, compare
+from copyhold.policy.cel.budget import Budget
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.library import Expander, Fresh, Function, Library, Macro, Overload, globally
+from copyhold.policy.cel.syntax import Call, Constant, ListItem, ListOf, MapOf, Name, Node, ParseError
+from copyhold.policy.cel.types import BOOL, DOUBLE, DYN, INT, UINT, Type, list_of
+from copyhold.policy.cel.values import INT_MAX, INT_MIN, UINT_MAX, UInt, compare
 
 MOST = 256  # the maximum number of arguments of `math.greatest` and `math.least`
 COMPARED = 40  # units for each number in a list

@@ -2,13 +2,13 @@
 
 from typing import ClassVar
 
-from apis.values import value_class
-from policy.cel.budget import Budget
-from policy.cel.error import CelError
-from policy.cel.library import Function, Library, globally, member
-from policy.cel.types import BOOL, DOUBLE, INT, STRING, Type, opaque
-from policy.cel.values import Opaque
-from policy.kube import quantity as exact
+from copyhold.apis.values import value_class
+from copyhold.policy.cel.budget import Budget
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.library import Function, Library, globally, member
+from copyhold.policy.cel.types import BOOL, DOUBLE, INT, STRING, Type, opaque
+from copyhold.policy.cel.values import Opaque
+from copyhold.policy.kube import quantity as exact
 
 TYPE = opaque("kubernetes.Quantity")
 

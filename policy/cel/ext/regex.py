@@ -3,12 +3,12 @@
 from collections.abc import Iterator
 from typing import Any, Final
 
-from policy.cel.budget import Budget
-from policy.cel.error import CelError
-from policy.cel.library import Function, Library, globally, member
-from policy.cel.regex import ready
-from policy.cel.types import INT, STRING, list_of, optional_of
-from policy.cel.values import ABSENT, Optional
+from copyhold.policy.cel.budget import Budget
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.library import Function, Library, globally, member
+from copyhold.policy.cel.regex import ready
+from copyhold.policy.cel.types import INT, STRING, list_of, optional_of
+from copyhold.policy.cel.values import ABSENT, Optional
 
 MATCH: Final = 60  # units for one match
 

@@ -2,8 +2,8 @@
 
 from typing import Any
 
-from policy.cel.budget import Budget
-from policy.cel.values import UInt, equal, normal
+from copyhold.policy.cel.budget import Budget
+from copyhold.policy.cel.values import UInt, equal, normal
 
 EXACT = 2**53 - 1  # up to this value, an int, a uint and a double are the same key exactly if they are the same number
 LOOKUP = 24  # units for one hash lookup

@@ -4,11 +4,11 @@ from dataclasses import dataclass
 from functools import total_ordering
 from typing import ClassVar
 
-from policy.cel.budget import Budget
-from policy.cel.error import CelError
-from policy.cel.library import Function, Library, globally, member
-from policy.cel.types import BOOL, INT, STRING, Type, opaque
-from policy.cel.values import INT_MAX, UINT_MAX, Opaque
+from copyhold.policy.cel.budget import Budget
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.library import Function, Library, globally, member
+from copyhold.policy.cel.types import BOOL, INT, STRING, Type, opaque
+from copyhold.policy.cel.values import INT_MAX, UINT_MAX, Opaque
 
 TYPE = opaque("kubernetes.Semver")
 CHARACTER = 8  # units per character, because every second character can start a new part

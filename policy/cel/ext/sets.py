@@ -3,10 +3,10 @@
 from collections.abc import Sequence
 from typing import Any
 
-from policy.cel.budget import Budget
-from policy.cel.ext.seen import Seen
-from policy.cel.library import Function, Library, globally
-from policy.cel.types import BOOL, T, list_of
+from copyhold.policy.cel.budget import Budget
+from copyhold.policy.cel.ext.seen import Seen
+from copyhold.policy.cel.library import Function, Library, globally
+from copyhold.policy.cel.types import BOOL, T, list_of
 
 
 def contains(budget: Budget, items: Sequence[Any], wanted: Sequence[Any]) -> bool:

@@ -3,11 +3,11 @@
 from collections.abc import Sequence
 from typing import Any, Final
 
-from policy.cel.budget import Budget
-from policy.cel.error import CelError
-from policy.cel.ext.formatting import formatted
-from policy.cel.library import Function, Library, globally, member
-from policy.cel.types import DYN, INT, STRING, list_of
+from copyhold.policy.cel.budget import Budget
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.ext.formatting import formatted
+from copyhold.policy.cel.library import Function, Library, globally, member
+from copyhold.policy.cel.types import DYN, INT, STRING, list_of
 
 SPACES: Final = (
     "\t\n\v\f\r \x85\xa0\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a\u2028\u2029\u202f\u205f\u3000"

@@ -4,13 +4,13 @@ from collections.abc import Mapping
 from types import MappingProxyType
 from typing import ClassVar, Final
 
-from apis.values import value_class
-from policy.cel.budget import Budget
-from policy.cel.error import CelError
-from policy.cel.library import Function, Library, globally, member
-from policy.cel.types import BOOL, STRING, Type, list_of, map_of, opaque
-from policy.cel.values import Opaque
-from policy.kube import go_url
+from copyhold.apis.values import value_class
+from copyhold.policy.cel.budget import Budget
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.library import Function, Library, globally, member
+from copyhold.policy.cel.types import BOOL, STRING, Type, list_of, map_of, opaque
+from copyhold.policy.cel.values import Opaque
+from copyhold.policy.kube import go_url
 
 TYPE = opaque("kubernetes.URL")
 PARAMETERS: Final = 10_000  # Go ignores a query with more parameters

@@ -3,11 +3,11 @@
 from collections.abc import Mapping
 from typing import Any
 
-from apis.copyhold.permitstatus import ActorType
-from apis.meta import Manifest
-from policy.permits.approval import iam
-from policy.permits.errors import Refused
-from policy.platforms import NO_PRESET, SET_IAM_SESSIONS, Preset
+from copyhold.apis.copyhold.permitstatus import ActorType
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.approval import iam
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.platforms import NO_PRESET, SET_IAM_SESSIONS, Preset
 
 SYSTEM: Manifest = {"name": "copyhold", "type": str(ActorType.SYSTEM)}
 """The controller as an actor."""

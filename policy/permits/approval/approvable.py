@@ -4,13 +4,13 @@ import re
 from collections.abc import Sequence
 from datetime import datetime
 
-from apis.copyhold.permitstatus import ActorType
-from apis.copyhold.permittemplate import SelfApproval
-from apis.copyhold.subject import SubjectKind
-from apis.meta import Manifest
-from policy.cel import regex
-from policy.permits.approval.actors import actor_of, requester_of
-from policy.permits.approval.approvals import (
+from copyhold.apis.copyhold.permitstatus import ActorType
+from copyhold.apis.copyhold.permittemplate import SelfApproval
+from copyhold.apis.copyhold.subject import SubjectKind
+from copyhold.apis.meta import Manifest
+from copyhold.policy.cel import regex
+from copyhold.policy.permits.approval.actors import actor_of, requester_of
+from copyhold.policy.permits.approval.approvals import (
     demand,
     explain_conditions,
     is_approver,
@@ -20,8 +20,8 @@ from policy.permits.approval.approvals import (
     required_approvals,
     shortened,
 )
-from policy.permits.errors import Refused
-from policy.permits.permissions.grantees import is_grantee
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.permissions.grantees import is_grantee
 
 _STATUS = re.compile(r"\brequest\.\??status\b")
 _METADATA = re.compile(r"\brequest\.\??metadata\.\??(name|uid|generation|resourceVersion)\b")

@@ -11,20 +11,20 @@ from datetime import datetime
 from functools import cache, lru_cache
 from typing import Any
 
-from apis.copyhold.permitstatus import ActorType
-from apis.copyhold.permittemplate import SelfApproval
-from apis.copyhold.subject import SubjectKind
-from apis.meta import Manifest
-from apis.problems import Invalid
-from apis.reasons import Reason
-from policy import cel
-from policy.cel.environment import vocabulary
-from policy.cel.types import DYN, STRING, TIMESTAMP, Type, map_of
-from policy.kube.timestamps import parse_time
-from policy.permits.approval.actors import may_be_same, requester_of, why_same
-from policy.permits.errors import Refused
-from policy.permits.permissions import grants
-from policy.permits.permissions.grantees import is_grantee
+from copyhold.apis.copyhold.permitstatus import ActorType
+from copyhold.apis.copyhold.permittemplate import SelfApproval
+from copyhold.apis.copyhold.subject import SubjectKind
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.policy import cel
+from copyhold.policy.cel.environment import vocabulary
+from copyhold.policy.cel.types import DYN, STRING, TIMESTAMP, Type, map_of
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.permits.approval.actors import may_be_same, requester_of, why_same
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.permissions import grants
+from copyhold.policy.permits.permissions.grantees import is_grantee
 
 _PERSON = map_of(STRING, DYN)
 VARIABLES: Mapping[str, Type] = {
@@ -260,9 +260,9 @@ def shortened(text: str) -> str:
 
 @cache
 def _environment() -> cel.Environment:
-    from policy.cel.ext import LIBRARIES  # imported late, as in `cel.default`: only needed for evaluation
-    from policy.cel.optionals import OPTIONAL
-    from policy.cel.standard import STANDARD
+    from copyhold.policy.cel.ext import LIBRARIES  # imported late, as in `cel.default`: only needed for evaluation
+    from copyhold.policy.cel.optionals import OPTIONAL
+    from copyhold.policy.cel.standard import STANDARD
 
     return cel.Environment(VARIABLES, vocabulary((STANDARD, OPTIONAL, *LIBRARIES, grants.LIBRARY)))
 

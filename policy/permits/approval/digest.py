@@ -3,8 +3,8 @@
 from collections.abc import Sequence
 from hashlib import sha256
 
-from apis.meta import Manifest
-from policy.kube.canonical import canonical
+from copyhold.apis.meta import Manifest
+from copyhold.policy.kube.canonical import canonical
 
 _EXCLUDED_FIELDS = frozenset({"digest", "secret"})
 """The digest itself, and the name of the Secret with the unmasked values. Neither affects what the permit grants."""

@@ -7,8 +7,8 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from apis.meta import Manifest
-from policy.platforms import Preset, matches_any
+from copyhold.apis.meta import Manifest
+from copyhold.policy.platforms import Preset, matches_any
 
 _UID = re.compile(r"aws-iam-authenticator:\d+:(?P<principal>\w+)")
 _USER_ID_PREFIX = "AIDA"

@@ -10,14 +10,14 @@ which allows requesting permits, could renew itself forever, and two permits cou
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from apis.copyhold import globaltenantresource
-from apis.copyhold.resourcepermit import KIND, TemplateKind
-from apis.meta import Manifest, Ref
-from apis.values import value_class
-from policy.permits.permissions.grants import ALL, words
-from policy.permits.permissions.roles import Binding, Role, rules_of, subject
-from policy.ssa.origin import origins
-from policy.ssa.permit_marks import permit_marks
+from copyhold.apis.copyhold import globaltenantresource
+from copyhold.apis.copyhold.resourcepermit import KIND, TemplateKind
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.values import value_class
+from copyhold.policy.permits.permissions.grants import ALL, words
+from copyhold.policy.permits.permissions.roles import Binding, Role, rules_of, subject
+from copyhold.policy.ssa.origin import origins
+from copyhold.policy.ssa.permit_marks import permit_marks
 
 _BINDER = f"{globaltenantresource.KIND.kind}//"
 

@@ -8,13 +8,13 @@ from hashlib import sha256
 
 from pydantic import ValidationError
 
-from apis.copyhold.group import ResourceGroup
-from apis.copyhold.permitstatus import Phase
-from apis.copyhold.permittemplate import Approvals
-from apis.kind import Parent
-from apis.meta import Manifest, text_at
-from policy.kube.canonical import canonical, whole
-from policy.permits.phases.schedule import UNDECIDED, active_of
+from copyhold.apis.copyhold.group import ResourceGroup
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.copyhold.permittemplate import Approvals
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest, text_at
+from copyhold.policy.kube.canonical import canonical, whole
+from copyhold.policy.permits.phases.schedule import UNDECIDED, active_of
 
 FIELD = "templateDigest"
 

@@ -7,14 +7,14 @@ An approval must satisfy both, so an edit of the template can only tighten them.
 from collections.abc import Sequence
 from datetime import datetime
 
-from apis.copyhold.duration import extended_seconds
-from apis.copyhold.permitstatus import ActorType
-from apis.meta import Manifest
-from policy.kube.timestamps import format_time, later, parse_time
-from policy.permits.approval.actors import SYSTEM
-from policy.permits.approval.approvals import check_rules, is_stated, required_approvals
-from policy.permits.errors import Refused
-from policy.permits.phases.schedule import good_until, time_limit
+from copyhold.apis.copyhold.duration import extended_seconds
+from copyhold.apis.copyhold.permitstatus import ActorType
+from copyhold.apis.meta import Manifest
+from copyhold.policy.kube.timestamps import format_time, later, parse_time
+from copyhold.policy.permits.approval.actors import SYSTEM
+from copyhold.policy.permits.approval.approvals import check_rules, is_stated, required_approvals
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.phases.schedule import good_until, time_limit
 
 AUTOMATIC_START_DELAY = "24h"
 """The default of `approvals.maxStartDelay` for an automatic approval, which relies on the groups at the time of the request."""

@@ -5,14 +5,14 @@ from datetime import datetime, timedelta
 from enum import StrEnum
 from itertools import chain, pairwise
 
-from apis.copyhold.permitstatus import Phase
-from apis.copyhold.resourcepermit import KIND
-from apis.meta import Manifest
-from apis.values import value_class
-from policy.kube.timestamps import LATEST, format_time, later, parse_time
-from policy.permits.audit.audit_event import AuditEvent, User
-from policy.permits.permissions.roles import Binding, subject
-from policy.permits.reasons import TransitionReason
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.timestamps import LATEST, format_time, later, parse_time
+from copyhold.policy.permits.audit.audit_event import AuditEvent, User
+from copyhold.policy.permits.permissions.roles import Binding, subject
+from copyhold.policy.permits.reasons import TransitionReason
 
 SILENCE = timedelta(minutes=10)
 """A longer time without any event suggests that a file of the log is missing."""

@@ -4,9 +4,9 @@ import re
 from datetime import datetime
 from typing import Any, NamedTuple
 
-from apis.meta import Manifest
-from policy.kube.timestamps import parse_time
-from policy.permits.permissions.roles import subject
+from copyhold.apis.meta import Manifest
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.permits.permissions.roles import subject
 
 REASON = "authorization.k8s.io/reason"
 ISSUED_CREDENTIAL = "authentication.kubernetes.io/issued-credential-id"

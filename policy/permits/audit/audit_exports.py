@@ -5,9 +5,9 @@ from collections.abc import Iterator
 from enum import StrEnum
 from typing import Any
 
-from apis.meta import Manifest
-from policy.permits.audit.audit_event import AuditEvent, field_of, parse_event
-from policy.permits.audit.audit_gke import event_of_gke
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.audit.audit_event import AuditEvent, field_of, parse_event
+from copyhold.policy.permits.audit.audit_gke import event_of_gke
 
 BATCHES = ("events", "logEvents", "results", "records", "tables", "entries", "items")
 """The keys under which a log service lists entries."""

@@ -1,7 +1,7 @@
 """Converts an entry of GKE's Cloud Audit Logs to the fields of an audit Event."""
 
-from apis.meta import Manifest
-from policy.permits.audit.audit_event import field_of
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.audit.audit_event import field_of
 
 # By google.rpc.Code. The code 2 means unknown, and has no row.
 _HTTP_CODES = {0: 200, 1: 499, 3: 400, 4: 504, 5: 404, 6: 409, 7: 403, 8: 429, 9: 400, 10: 409, 13: 500, 14: 503, 16: 401}

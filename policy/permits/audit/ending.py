@@ -3,15 +3,15 @@
 import math
 from typing import NamedTuple
 
-from apis.copyhold.permitstatus import ActorType, Phase
-from apis.meta import Key, Manifest
-from policy.kube.timestamps import parse_time
-from policy.permits.approval.actors import same
-from policy.permits.audit.period import period_of
-from policy.permits.phases.schedule import ENDED, UNDECIDED, active_of, holds
-from policy.permits.reasons import TransitionReason
-from policy.permits.revocation.outcome import REVOCATION_GRACE
-from policy.permits.revocation.remains import titles
+from copyhold.apis.copyhold.permitstatus import ActorType, Phase
+from copyhold.apis.meta import Key, Manifest
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.permits.approval.actors import same
+from copyhold.policy.permits.audit.period import period_of
+from copyhold.policy.permits.phases.schedule import ENDED, UNDECIDED, active_of, holds
+from copyhold.policy.permits.reasons import TransitionReason
+from copyhold.policy.permits.revocation.outcome import REVOCATION_GRACE
+from copyhold.policy.permits.revocation.remains import titles
 
 _CAUSES: dict[str, str] = {
     TransitionReason.EXPIRED: "ended on time",

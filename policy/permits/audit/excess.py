@@ -2,9 +2,9 @@
 
 from typing import NamedTuple
 
-from apis.meta import Manifest
-from policy.permits.phases.schedule import active_of
-from policy.permits.reasons import TransitionReason
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.phases.schedule import active_of
+from copyhold.policy.permits.reasons import TransitionReason
 
 
 class Excess(NamedTuple):

@@ -4,22 +4,22 @@ import re
 from dataclasses import dataclass
 from datetime import UTC, datetime, time, tzinfo
 
-from apis.copyhold.duration import extended_seconds
-from apis.meta import RBAC, Key, Manifest, Ref, text_at
-from policy.kube.timestamps import EARLIEST, LATEST, later, parse_time
-from policy.permits.audit.ending import Ending, ending_of
-from policy.permits.audit.excess import Excess, excess_of
-from policy.permits.audit.period import period_of
-from policy.permits.exceptions.preview import changed_fields
-from policy.permits.notifications.summary import summarize
-from policy.permits.permissions.access import access_of, for_review, namespaces_of
-from policy.permits.permissions.grantees import is_grantee
-from policy.permits.permissions.grants import ANYBODY
-from policy.permits.permissions.risks import Risk, risks_of
-from policy.permits.phases.schedule import active_of
-from policy.permits.reasons import TransitionReason
-from policy.permits.revocation.fail_safe import without_timers
-from policy.permits.revocation.untraceable import untraceable_note
+from copyhold.apis.copyhold.duration import extended_seconds
+from copyhold.apis.meta import RBAC, Key, Manifest, Ref, text_at
+from copyhold.policy.kube.timestamps import EARLIEST, LATEST, later, parse_time
+from copyhold.policy.permits.audit.ending import Ending, ending_of
+from copyhold.policy.permits.audit.excess import Excess, excess_of
+from copyhold.policy.permits.audit.period import period_of
+from copyhold.policy.permits.exceptions.preview import changed_fields
+from copyhold.policy.permits.notifications.summary import summarize
+from copyhold.policy.permits.permissions.access import access_of, for_review, namespaces_of
+from copyhold.policy.permits.permissions.grantees import is_grantee
+from copyhold.policy.permits.permissions.grants import ANYBODY
+from copyhold.policy.permits.permissions.risks import Risk, risks_of
+from copyhold.policy.permits.phases.schedule import active_of
+from copyhold.policy.permits.reasons import TransitionReason
+from copyhold.policy.permits.revocation.fail_safe import without_timers
+from copyhold.policy.permits.revocation.untraceable import untraceable_note
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

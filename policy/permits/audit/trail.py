@@ -16,13 +16,13 @@ from enum import StrEnum
 from hashlib import sha256
 from typing import Any
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from apis.values import value_class
-from policy.kube.canonical import canonical
-from policy.kube.timestamps import format_time
-from policy.permits.phases.transition import Transition
-from policy.upgrade.permits import signed_seal
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.canonical import canonical
+from copyhold.policy.kube.timestamps import format_time
+from copyhold.policy.permits.phases.transition import Transition
+from copyhold.policy.upgrade.permits import signed_seal
 
 Sign = Callable[[bytes], tuple[str, str]]
 """Signs bytes. Returns the ID of the key, and the signature in base64."""

@@ -5,10 +5,10 @@ One patch changes all values. The API server assigns them to Copyhold, so a seco
 
 from functools import reduce
 
-from apis.meta import OVERRIDDEN_PREFIX, Key, Manifest, Ref
-from policy.permits.exceptions.record import ExceptionRecord, current, identity_of, is_client, owned_by, records_of
-from policy.plan.decision import Item, Owner
-from policy.ssa.entries import (
+from copyhold.apis.meta import OVERRIDDEN_PREFIX, Key, Manifest, Ref
+from copyhold.policy.permits.exceptions.record import ExceptionRecord, current, identity_of, is_client, owned_by, records_of
+from copyhold.policy.plan.decision import Item, Owner
+from copyhold.policy.ssa.entries import (
     PATCHER,
     Entries,
     entries_of,
@@ -22,7 +22,7 @@ from policy.ssa.entries import (
     with_entries,
     with_owned,
 )
-from policy.ssa.field_sets import (
+from copyhold.policy.ssa.field_sets import (
     ANNOTATIONS,
     Field,
     Fields,
@@ -34,9 +34,9 @@ from policy.ssa.field_sets import (
     with_ancestors,
     within,
 )
-from policy.ssa.field_values import MISSING, differences, stored_at, value_at, with_value
-from policy.ssa.orphaning import own_marks
-from policy.ssa.ownership import MANAGER_PREFIX, entry_of, pointer
+from copyhold.policy.ssa.field_values import MISSING, differences, stored_at, value_at, with_value
+from copyhold.policy.ssa.orphaning import own_marks
+from copyhold.policy.ssa.ownership import MANAGER_PREFIX, entry_of, pointer
 
 
 def cannot_return(key: Key, path: str) -> bool:

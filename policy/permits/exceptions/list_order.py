@@ -2,9 +2,9 @@
 
 from typing import Any
 
-from apis.meta import Manifest
-from policy.ssa.entries import entries_of, part_of
-from policy.ssa.field_sets import as_tree, fields_of
+from copyhold.apis.meta import Manifest
+from copyhold.policy.ssa.entries import entries_of, part_of
+from copyhold.policy.ssa.field_sets import as_tree, fields_of
 
 
 def in_live_order(manifest: Manifest, found: Manifest) -> Manifest:

@@ -2,14 +2,14 @@
 
 from collections.abc import Collection
 
-from apis.meta import Manifest, text_at
-from policy.permits.exceptions.recognition import overridable
-from policy.plan.decision import Decision
-from policy.plan.ownership.precedence import locks
-from policy.ssa.entries import entries_of
-from policy.ssa.origin import PERMIT_MANAGER
-from policy.ssa.ownership import summarize
-from policy.ssa.writers import HELM, is_helm
+from copyhold.apis.meta import Manifest, text_at
+from copyhold.policy.permits.exceptions.recognition import overridable
+from copyhold.policy.plan.decision import Decision
+from copyhold.policy.plan.ownership.precedence import locks
+from copyhold.policy.ssa.entries import entries_of
+from copyhold.policy.ssa.origin import PERMIT_MANAGER
+from copyhold.policy.ssa.ownership import summarize
+from copyhold.policy.ssa.writers import HELM, is_helm
 
 _FLUX = "kustomize-controller"
 _GITOPS = {"argocd-controller": "Argo CD", "argocd-application-controller": "Argo CD", _FLUX: "Flux"}

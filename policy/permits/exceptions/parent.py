@@ -5,13 +5,13 @@ from dataclasses import replace
 from datetime import datetime
 from functools import partial
 
-from apis.copyhold.globaltenantresource import KIND as GLOBAL
-from apis.kind import Parent
-from apis.meta import Manifest, Ref
-from apis.reasons import Reason
-from policy.permits.exceptions.end import restored
-from policy.permits.exceptions.recognition import exceptions_of
-from policy.permits.exceptions.record import (
+from copyhold.apis.copyhold.globaltenantresource import KIND as GLOBAL
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.reasons import Reason
+from copyhold.policy.permits.exceptions.end import restored
+from copyhold.policy.permits.exceptions.recognition import exceptions_of
+from copyhold.policy.permits.exceptions.record import (
     Earlier,
     ExceptionRecord,
     annotation,
@@ -22,17 +22,17 @@ from policy.permits.exceptions.record import (
     present,
     records_of,
 )
-from policy.plan.decision import Decision, Item, Owner
-from policy.plan.exception_hooks import ExceptionHooks, RecordPatch
-from policy.plan.ownership.precedence import unforceable_conflicts
-from policy.plan.ownership.ranking import ParentOf
-from policy.plan.writing.apply_body import PreparedApply
-from policy.ssa.entries import entries_of, own_entry, pinned, with_entries
-from policy.ssa.field_sets import Field, fields_of, named, readable
-from policy.ssa.field_values import MISSING, differences, stored_at
-from policy.ssa.merge_lists import merged_paths
-from policy.ssa.overriding import among_digests, changed_fields
-from policy.ssa.ownership import MANAGER_PREFIX, pointer
+from copyhold.policy.plan.decision import Decision, Item, Owner
+from copyhold.policy.plan.exception_hooks import ExceptionHooks, RecordPatch
+from copyhold.policy.plan.ownership.precedence import unforceable_conflicts
+from copyhold.policy.plan.ownership.ranking import ParentOf
+from copyhold.policy.plan.writing.apply_body import PreparedApply
+from copyhold.policy.ssa.entries import entries_of, own_entry, pinned, with_entries
+from copyhold.policy.ssa.field_sets import Field, fields_of, named, readable
+from copyhold.policy.ssa.field_values import MISSING, differences, stored_at
+from copyhold.policy.ssa.merge_lists import merged_paths
+from copyhold.policy.ssa.overriding import among_digests, changed_fields
+from copyhold.policy.ssa.ownership import MANAGER_PREFIX, pointer
 
 
 class ParentSide(ExceptionHooks):

@@ -4,14 +4,14 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from datetime import datetime
 
-from apis.intent import Deletion, Protection
-from apis.kind import Parent
-from apis.meta import Key, Manifest, Ref
-from apis.problems import Blocked
-from apis.reasons import Reason
-from policy.permits.exceptions.list_order import in_live_order
-from policy.permits.exceptions.recognition import exceptions_of, overridable, overrides_of
-from policy.permits.exceptions.record import (
+from copyhold.apis.intent import Deletion, Protection
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.policy.permits.exceptions.list_order import in_live_order
+from copyhold.policy.permits.exceptions.recognition import exceptions_of, overridable, overrides_of
+from copyhold.policy.permits.exceptions.record import (
     Earlier,
     ExceptionRecord,
     annotation,
@@ -25,20 +25,30 @@ from policy.permits.exceptions.record import (
     records_of,
     writer_of,
 )
-from policy.permits.succession import in_one_chain
-from policy.plan.decision import Decision, Item, Owner
-from policy.plan.exception_hooks import ExceptionHooks
-from policy.plan.messages.failures import some
-from policy.plan.ownership.precedence import locks
-from policy.plan.ownership.ranking import ParentOf
-from policy.plan.writing.apply_body import PreparedApply
-from policy.ssa.entries import entries_of, entries_patch, is_own, pinned, unknown_entry, with_owned
-from policy.ssa.field_sets import Field, Fields, as_tree, containers_of, fields_of, is_entry, readable, with_ancestors, within
-from policy.ssa.field_values import MISSING, stored_at
-from policy.ssa.overriding import changed_fields
-from policy.ssa.permit_marks import permit_marks
-from policy.ssa.transfer import rendered
-from policy.ssa.writers import without_marks
+from copyhold.policy.permits.succession import in_one_chain
+from copyhold.policy.plan.decision import Decision, Item, Owner
+from copyhold.policy.plan.exception_hooks import ExceptionHooks
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.plan.ownership.precedence import locks
+from copyhold.policy.plan.ownership.ranking import ParentOf
+from copyhold.policy.plan.writing.apply_body import PreparedApply
+from copyhold.policy.ssa.entries import entries_of, entries_patch, is_own, pinned, unknown_entry, with_owned
+from copyhold.policy.ssa.field_sets import (
+    Field,
+    Fields,
+    as_tree,
+    containers_of,
+    fields_of,
+    is_entry,
+    readable,
+    with_ancestors,
+    within,
+)
+from copyhold.policy.ssa.field_values import MISSING, stored_at
+from copyhold.policy.ssa.overriding import changed_fields
+from copyhold.policy.ssa.permit_marks import permit_marks
+from copyhold.policy.ssa.transfer import rendered
+from copyhold.policy.ssa.writers import without_marks
 
 _INDEPENDENT_FIELDS = frozenset({("", "ConfigMap"), ("", "Namespace"), ("", "ResourceQuota")})
 """In any other kind, a new value of one field can make the earlier value of another invalid, as a request does with a limit."""

@@ -3,20 +3,20 @@
 from collections.abc import Iterator
 from typing import Any
 
-from apis.meta import GROUP, Key, Manifest, Ref
-from apis.reasons import Reason
-from policy.kube.conditions import cut
-from policy.kube.deep_json import encode_json
-from policy.permits.exceptions.end import cannot_return
-from policy.permits.exceptions.recognition import overridable, overrides_of, previewed_key
-from policy.permits.exceptions.record import Earlier, ExceptionRecord, can_record, identity_of
-from policy.plan.decision import Decision, Verb
-from policy.plan.order import Plan
-from policy.plan.ownership.ranking import ParentOf
-from policy.ssa.field_sets import Field, readable
-from policy.ssa.field_values import MISSING, stored_at, value_at
-from policy.ssa.fields import step
-from policy.withheld import templates_see_secrets
+from copyhold.apis.meta import GROUP, Key, Manifest, Ref
+from copyhold.apis.reasons import Reason
+from copyhold.policy.kube.conditions import cut
+from copyhold.policy.kube.deep_json import encode_json
+from copyhold.policy.permits.exceptions.end import cannot_return
+from copyhold.policy.permits.exceptions.recognition import overridable, overrides_of, previewed_key
+from copyhold.policy.permits.exceptions.record import Earlier, ExceptionRecord, can_record, identity_of
+from copyhold.policy.plan.decision import Decision, Verb
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.plan.ownership.ranking import ParentOf
+from copyhold.policy.ssa.field_sets import Field, readable
+from copyhold.policy.ssa.field_values import MISSING, stored_at, value_at
+from copyhold.policy.ssa.fields import step
+from copyhold.policy.withheld import templates_see_secrets
 
 LONGEST_VALUE = 200
 HIDDEN = "(hidden)"

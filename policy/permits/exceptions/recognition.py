@@ -3,14 +3,14 @@
 from collections.abc import Iterator
 from datetime import datetime
 
-from apis.copyhold.globaltenantresource import KIND as GLOBAL
-from apis.kind import Parent
-from apis.meta import Key, Manifest, Ref, text_at
-from policy.permits.exceptions.record import can_record
-from policy.permits.succession import grants_access, in_one_chain
-from policy.plan.decision import Item, Override
-from policy.plan.ownership.ranking import ParentOf
-from policy.ssa.ownership import Holding
+from copyhold.apis.copyhold.globaltenantresource import KIND as GLOBAL
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest, Ref, text_at
+from copyhold.policy.permits.exceptions.record import can_record
+from copyhold.policy.permits.succession import grants_access, in_one_chain
+from copyhold.policy.plan.decision import Item, Override
+from copyhold.policy.plan.ownership.ranking import ParentOf
+from copyhold.policy.ssa.ownership import Holding
 
 
 def overridable(item: Item) -> list[Holding]:

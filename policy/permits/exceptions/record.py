@@ -14,23 +14,23 @@ from typing import Any, NamedTuple
 
 import orjson
 
-from apis.copyhold.globaltenantresource import KIND as GLOBAL
-from apis.meta import MANAGED, OVERRIDDEN_PREFIX, Key, Manifest, Ref
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.values import value_class
-from policy.kube import velero
-from policy.kube.contents import is_access
-from policy.kube.deep_json import is_too_deep
-from policy.ssa.entries import PATCHER, UNKNOWN, below, entries_of
-from policy.ssa.field_sets import LABELS, Field, Fields, containers_of, fields_of, with_ancestors, within
-from policy.ssa.field_values import MISSING, stored_at, value_at, without_fields
-from policy.ssa.origin import PERMIT_MANAGER
-from policy.ssa.ownership import entry_of, summarize
-from policy.ssa.payload import digest_of
-from policy.ssa.permit_marks import PermitMarks, permit_marks
-from policy.ssa.writers import WIPED, is_permit, without_marks
-from policy.upgrade.exceptions import NO_VALUE, Rows, converted, stored_rows
+from copyhold.apis.copyhold.globaltenantresource import KIND as GLOBAL
+from copyhold.apis.meta import MANAGED, OVERRIDDEN_PREFIX, Key, Manifest, Ref
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.policy.kube import velero
+from copyhold.policy.kube.contents import is_access
+from copyhold.policy.kube.deep_json import is_too_deep
+from copyhold.policy.ssa.entries import PATCHER, UNKNOWN, below, entries_of
+from copyhold.policy.ssa.field_sets import LABELS, Field, Fields, containers_of, fields_of, with_ancestors, within
+from copyhold.policy.ssa.field_values import MISSING, stored_at, value_at, without_fields
+from copyhold.policy.ssa.origin import PERMIT_MANAGER
+from copyhold.policy.ssa.ownership import entry_of, summarize
+from copyhold.policy.ssa.payload import digest_of
+from copyhold.policy.ssa.permit_marks import PermitMarks, permit_marks
+from copyhold.policy.ssa.writers import WIPED, is_permit, without_marks
+from copyhold.policy.upgrade.exceptions import NO_VALUE, Rows, converted, stored_rows
 
 _NO_OWNER = "Update/"
 _VERSION, _DIGESTS, _SUPERSEDED, _REPAIRS = (

@@ -2,10 +2,10 @@
 
 from collections.abc import Iterator, Sequence
 
-from policy.permits.notifications.chat_text import Bold, Line, Quote, listed
-from policy.permits.permissions.access import Grant, namespaces_of
-from policy.permits.permissions.grants import ALL, ANYBODY
-from policy.permits.permissions.risks import Risk, risks_of, worst_first
+from copyhold.policy.permits.notifications.chat_text import Bold, Line, Quote, listed
+from copyhold.policy.permits.permissions.access import Grant, namespaces_of
+from copyhold.policy.permits.permissions.grants import ALL, ANYBODY
+from copyhold.policy.permits.permissions.risks import Risk, risks_of, worst_first
 
 SHOWN_GRANTS = len(Risk)
 """Each risk needs at most one grant to show it."""

@@ -6,8 +6,8 @@ The text of users is escaped and shortened, but a chat client may still link a b
 from collections.abc import Callable, Mapping, Sequence
 from itertools import accumulate
 
-from apis.values import value_class
-from policy.permits.notifications.summary import shorten
+from copyhold.apis.values import value_class
+from copyhold.policy.permits.notifications.summary import shorten
 
 
 @value_class

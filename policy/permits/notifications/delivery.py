@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 from email.utils import parsedate_to_datetime
 from enum import StrEnum
 
-from apis.values import value_class
+from copyhold.apis.values import value_class
 
 MAX_MESSAGES = 2000
 MAX_BYTES = 32 << 20

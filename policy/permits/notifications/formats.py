@@ -5,14 +5,14 @@ import re
 from collections.abc import Callable, Sequence
 from enum import StrEnum
 
-from apis.meta import Manifest
-from apis.values import value_class
-from policy.permits.notifications.chat import calls_group, calls_requester, chat_lines, chat_link
-from policy.permits.notifications.chat_text import Line, Link
-from policy.permits.notifications.google_chat import google_chat_message
-from policy.permits.notifications.notification import Notification
-from policy.permits.notifications.slack import slack_message
-from policy.permits.notifications.teams import TAG, teams_message
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.policy.permits.notifications.chat import calls_group, calls_requester, chat_lines, chat_link
+from copyhold.policy.permits.notifications.chat_text import Line, Link
+from copyhold.policy.permits.notifications.google_chat import google_chat_message
+from copyhold.policy.permits.notifications.notification import Notification
+from copyhold.policy.permits.notifications.slack import slack_message
+from copyhold.policy.permits.notifications.teams import TAG, teams_message
 
 TYPE_PREFIX = "permit."
 

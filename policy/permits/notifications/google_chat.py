@@ -5,8 +5,8 @@ The field `text` has mentions and Markdown, but no way to escape them. The text 
 
 from collections.abc import Sequence
 
-from apis.meta import Manifest
-from policy.permits.notifications.chat_text import BREAK, HTML, LINES_BEFORE_LINK, Line, Link, Quote, marked_up, title_of
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.notifications.chat_text import BREAK, HTML, LINES_BEFORE_LINK, Line, Link, Quote, marked_up, title_of
 
 
 def google_chat_message(lines: Sequence[Line], mentions: Sequence[str], link: Link | None = None) -> Manifest:

@@ -3,9 +3,9 @@
 from dataclasses import replace
 from enum import StrEnum
 
-from apis.meta import Manifest
-from apis.values import value_class
-from policy.permits.reasons import TransitionReason
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.policy.permits.reasons import TransitionReason
 
 
 class Event(StrEnum):

@@ -10,18 +10,18 @@
 from collections.abc import Iterable
 from datetime import datetime
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from apis.reasons import Reason
-from apis.values import value_class
-from policy.kube.conditions import ready_of
-from policy.kube.timestamps import LATEST, format_time, later, parse_time
-from policy.permits.notifications.notification import WHILE_ACTIVE, Event, Notification
-from policy.permits.notifications.subscription import Subscription
-from policy.permits.notifications.summary import summarize
-from policy.permits.phases.extension import ends_with
-from policy.permits.phases.schedule import ENDED, GIVING, UNDECIDED, deadline
-from policy.permits.reasons import TransitionReason
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.kube.timestamps import LATEST, format_time, later, parse_time
+from copyhold.policy.permits.notifications.notification import WHILE_ACTIVE, Event, Notification
+from copyhold.policy.permits.notifications.subscription import Subscription
+from copyhold.policy.permits.notifications.summary import summarize
+from copyhold.policy.permits.phases.extension import ends_with
+from copyhold.policy.permits.phases.schedule import ENDED, GIVING, UNDECIDED, deadline
+from copyhold.policy.permits.reasons import TransitionReason
 
 BLOCKED_AFTER = 60.0
 """Seconds before a blocked permit is reported. The cause is often brief, as when a template is applied with its permit."""

@@ -6,8 +6,8 @@ Text from a user is one escaped line in a code span, so it cannot mention anyone
 import re
 from collections.abc import Sequence
 
-from apis.meta import Manifest
-from policy.permits.notifications.chat_text import BREAK, HTML, LINES_BEFORE_LINK, Line, Link, Quote, marked_up
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.notifications.chat_text import BREAK, HTML, LINES_BEFORE_LINK, Line, Link, Quote, marked_up
 
 MAX_SECTION = 3000
 

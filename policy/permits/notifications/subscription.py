@@ -7,13 +7,13 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from fnmatch import fnmatchcase
 
-from apis.copyhold.duration import extended_seconds
-from apis.copyhold.resourcepermit import TemplateKind
-from apis.meta import Manifest
-from apis.values import value_class
-from policy.permits.notifications.chat import CHAT_EVENTS, is_news
-from policy.permits.notifications.formats import CHATS, TYPE_PREFIX, Format
-from policy.permits.notifications.notification import REMINDERS, Event, Notification
+from copyhold.apis.copyhold.duration import extended_seconds
+from copyhold.apis.copyhold.resourcepermit import TemplateKind
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.policy.permits.notifications.chat import CHAT_EVENTS, is_news
+from copyhold.policy.permits.notifications.formats import CHATS, TYPE_PREFIX, Format
+from copyhold.policy.permits.notifications.notification import REMINDERS, Event, Notification
 
 DELAY_KEYS = {Event.REMINDER: "remindAfter", Event.EXPIRING: "warnBefore"}
 KEYS = ("namespaces", "templates", "events", "mention", *DELAY_KEYS.values())

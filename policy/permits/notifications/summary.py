@@ -3,14 +3,14 @@
 from collections.abc import Callable, Iterable, Sequence
 from itertools import accumulate
 
-from apis.copyhold.permitstatus import ActorType, Phase
-from apis.meta import Manifest
-from policy.kube.canonical import canonical
-from policy.permits.audit.trail import end_entry
-from policy.permits.phases.schedule import active_of, time_limit
-from policy.permits.reasons import OUTCOMES, TransitionReason, approved_by
-from policy.permits.revocation.fail_safe import without_timers
-from policy.permits.revocation.sessions import session_warning
+from copyhold.apis.copyhold.permitstatus import ActorType, Phase
+from copyhold.apis.meta import Manifest
+from copyhold.policy.kube.canonical import canonical
+from copyhold.policy.permits.audit.trail import end_entry
+from copyhold.policy.permits.phases.schedule import active_of, time_limit
+from copyhold.policy.permits.reasons import OUTCOMES, TransitionReason, approved_by
+from copyhold.policy.permits.revocation.fail_safe import without_timers
+from copyhold.policy.permits.revocation.sessions import session_warning
 
 MAX_PARAMS = 16 << 10
 """Bytes of parameters beyond which a summary omits them."""

@@ -6,8 +6,8 @@ Microsoft Graph lists the IDs of a team's tags. Tags do not work through Microso
 
 from collections.abc import Sequence
 
-from apis.meta import Manifest
-from policy.permits.notifications.chat_text import BREAK, LINES_BEFORE_LINK, Bold, Line, Link, Quote, title_of
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.notifications.chat_text import BREAK, LINES_BEFORE_LINK, Bold, Line, Link, Quote, title_of
 
 TAG = "tag:"
 """Starts the mention of a tag, `tag:NAME:ID`. Any other mention is the ID or the principal name of a user."""

@@ -5,11 +5,11 @@ from collections.abc import Iterable, Mapping
 from functools import reduce
 from typing import Any, NamedTuple
 
-from apis.meta import RBAC, Manifest, Ref
-from policy.kube.canonical import canonical
-from policy.permits.permissions.grants import LISTS
-from policy.permits.permissions.risks import Risk, risks_of, worst_first
-from policy.permits.permissions.roles import BINDINGS, ROLES, Binding, Role, RoleKey
+from copyhold.apis.meta import RBAC, Manifest, Ref
+from copyhold.policy.kube.canonical import canonical
+from copyhold.policy.permits.permissions.grants import LISTS
+from copyhold.policy.permits.permissions.risks import Risk, risks_of, worst_first
+from copyhold.policy.permits.permissions.roles import BINDINGS, ROLES, Binding, Role, RoleKey
 
 Grant = Mapping[str, Any]
 

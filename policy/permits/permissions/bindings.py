@@ -10,11 +10,11 @@
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from apis.meta import Manifest
-from apis.values import value_class
-from policy.permits.permissions.grants import grant_of, unresolved
-from policy.permits.permissions.indirect_grants import IndirectGrant
-from policy.permits.permissions.roles import Binding, Role, RoleKey, rules_of, takers
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.policy.permits.permissions.grants import grant_of, unresolved
+from copyhold.policy.permits.permissions.indirect_grants import IndirectGrant
+from copyhold.policy.permits.permissions.roles import Binding, Role, RoleKey, rules_of, takers
 
 
 @value_class

@@ -1,8 +1,8 @@
 """Decides whether a permit grants access to a user by name. Membership of a group does not count."""
 
-from apis.meta import RBAC, Manifest, Ref
-from policy.kube.strings import strings_in
-from policy.permits.permissions.roles import BINDINGS, Binding, subject
+from copyhold.apis.meta import RBAC, Manifest, Ref
+from copyhold.policy.kube.strings import strings_in
+from copyhold.policy.permits.permissions.roles import BINDINGS, Binding, subject
 
 
 def is_grantee(status: Manifest, name: str) -> bool:

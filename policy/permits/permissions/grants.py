@@ -10,12 +10,12 @@ from collections.abc import Iterable, Mapping, Sequence
 from itertools import product
 from typing import Any, Final
 
-from apis.meta import RBAC, Manifest
-from policy.cel.budget import Budget
-from policy.cel.error import CelError
-from policy.cel.library import Function, Library, member
-from policy.cel.types import BOOL, DYN, STRING, list_of, map_of
-from policy.kube.canonical import canonical
+from copyhold.apis.meta import RBAC, Manifest
+from copyhold.policy.cel.budget import Budget
+from copyhold.policy.cel.error import CelError
+from copyhold.policy.cel.library import Function, Library, member
+from copyhold.policy.cel.types import BOOL, DYN, STRING, list_of, map_of
+from copyhold.policy.kube.canonical import canonical
 
 ALL: Final = "*"
 ANYBODY: Final = "*"

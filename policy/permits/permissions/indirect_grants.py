@@ -9,12 +9,12 @@ import re
 from collections.abc import Iterator
 from typing import Any, Final
 
-from apis.intent import Identity
-from apis.meta import GROUP, RBAC, Manifest, Ref
-from apis.values import value_class
-from policy.kube.jobs import JOB
-from policy.permits.permissions.grants import ANYBODY, unresolved
-from policy.permits.permissions.roles import BINDINGS, ROLES, account
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import GROUP, RBAC, Manifest, Ref
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.jobs import JOB
+from copyhold.policy.permits.permissions.grants import ANYBODY, unresolved
+from copyhold.policy.permits.permissions.roles import BINDINGS, ROLES, account
 
 _TEMPLATE: Final = ("spec", "template", "spec")
 _PODS: Final[dict[tuple[str, str], tuple[str, ...]]] = {

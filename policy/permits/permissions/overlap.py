@@ -4,16 +4,16 @@ from collections.abc import Iterable, Mapping
 from datetime import datetime
 from itertools import product, starmap
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest, text_at
-from policy.kube.timestamps import parse_time
-from policy.permits.approval.actors import same
-from policy.permits.permissions.access import for_review
-from policy.permits.permissions.grants import ALL, ANYBODY, overlaps
-from policy.permits.phases.extension import data_keys, ends_with, extended_name
-from policy.permits.phases.schedule import ENDED, GIVING, UNDECIDED
-from policy.permits.templates.parameters import strings_in_params
-from policy.plan.messages.failures import some
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest, text_at
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.permits.approval.actors import same
+from copyhold.policy.permits.permissions.access import for_review
+from copyhold.policy.permits.permissions.grants import ALL, ANYBODY, overlaps
+from copyhold.policy.permits.phases.extension import data_keys, ends_with, extended_name
+from copyhold.policy.permits.phases.schedule import ENDED, GIVING, UNDECIDED
+from copyhold.policy.permits.templates.parameters import strings_in_params
+from copyhold.policy.plan.messages.failures import some
 
 
 def overlap_warnings(permit: Manifest, others: Iterable[Manifest], now: datetime) -> list[str]:

@@ -4,9 +4,9 @@ from collections.abc import Iterable, Mapping
 from enum import Enum
 from typing import Any
 
-from apis.meta import GROUP, RBAC
-from policy.permits.permissions.grants import ALL, amounts_to_all, overlaps
-from policy.permits.permissions.indirect_grants import WORKLOADS
+from copyhold.apis.meta import GROUP, RBAC
+from copyhold.policy.permits.permissions.grants import ALL, amounts_to_all, overlaps
+from copyhold.policy.permits.permissions.indirect_grants import WORKLOADS
 
 
 class Risk(Enum):

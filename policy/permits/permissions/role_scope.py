@@ -3,8 +3,8 @@
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
-from apis.meta import GROUP, Manifest
-from policy.permits.permissions.grants import ALL
+from copyhold.apis.meta import GROUP, Manifest
+from copyhold.policy.permits.permissions.grants import ALL
 
 _PLAIN_VERBS = frozenset({ALL, "get", "list", "watch", "create", "update", "patch", "delete", "deletecollection"})
 """Other verbs, such as `bind` and `use`, are checked in a namespace even for a cluster-scoped resource."""

@@ -4,11 +4,11 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from hashlib import sha256
 from typing import Any, Final, NamedTuple
 
-from apis.meta import Manifest, Ref
-from apis.selector import Requirement, Selector
-from apis.values import value_class
-from policy.kube.canonical import canonical
-from policy.permits.permissions.grants import words
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.selector import Requirement, Selector
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.canonical import canonical
+from copyhold.policy.permits.permissions.grants import words
 
 ROLES: Final = ("Role", "ClusterRole")
 BINDINGS: Final = ("RoleBinding", "ClusterRoleBinding")

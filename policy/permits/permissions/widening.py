@@ -7,16 +7,16 @@ from collections.abc import Iterator, Sequence
 from itertools import product
 from math import prod
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from policy.permits.approval.actors import SYSTEM
-from policy.permits.notifications.summary import joined
-from policy.permits.permissions.access import Grant
-from policy.permits.permissions.grants import ALL, ANYBODY, LISTS, sort_grants
-from policy.permits.permissions.risks import risks_of, worst_first
-from policy.permits.phases.schedule import active_of, with_active
-from policy.permits.phases.transition import StatusChange, Transition
-from policy.permits.reasons import TransitionReason
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.approval.actors import SYSTEM
+from copyhold.policy.permits.notifications.summary import joined
+from copyhold.policy.permits.permissions.access import Grant
+from copyhold.policy.permits.permissions.grants import ALL, ANYBODY, LISTS, sort_grants
+from copyhold.policy.permits.permissions.risks import risks_of, worst_first
+from copyhold.policy.permits.phases.schedule import active_of, with_active
+from copyhold.policy.permits.phases.transition import StatusChange, Transition
+from copyhold.policy.permits.reasons import TransitionReason
 
 MAX_ENTRIES = 10
 """After this many entries, only a new risk gets another one, so that a changing role cannot fill the audit trail."""

@@ -12,17 +12,17 @@ import json
 from datetime import datetime
 from typing import Any
 
-from apis.copyhold.permitstatus import Phase
-from apis.copyhold.resourcepermit import TRANSITION, TemplateKind
-from apis.meta import Manifest
-from policy.kube.canonical import canonical
-from policy.kube.timestamps import format_time
-from policy.permits.approval.actors import same
-from policy.permits.audit.trail import Sign, Verify, head
-from policy.permits.errors import Refused
-from policy.permits.phases.lifecycle import apply_request
-from policy.permits.phases.status_patch import StatusPatch
-from policy.permits.phases.transition import StatusChange
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.copyhold.resourcepermit import TRANSITION, TemplateKind
+from copyhold.apis.meta import Manifest
+from copyhold.policy.kube.canonical import canonical
+from copyhold.policy.kube.timestamps import format_time
+from copyhold.policy.permits.approval.actors import same
+from copyhold.policy.permits.audit.trail import Sign, Verify, head
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.phases.lifecycle import apply_request
+from copyhold.policy.permits.phases.status_patch import StatusPatch
+from copyhold.policy.permits.phases.transition import StatusChange
 
 
 def value_of(permit: Manifest) -> str | None:

@@ -2,11 +2,11 @@
 
 from datetime import datetime
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from apis.reasons import Reason
-from policy.kube.conditions import condition, ready_of
-from policy.kube.timestamps import format_time
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.policy.kube.conditions import condition, ready_of
+from copyhold.policy.kube.timestamps import format_time
 
 _GENERATION = 1  # the spec of a permit never changes
 

@@ -3,17 +3,17 @@
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 
-from apis.copyhold.permitstatus import Phase
-from apis.intent import Deletion
-from apis.kind import Parent
-from apis.meta import Key, Manifest, Ref, text_at
-from policy.kube.contents import is_generated, is_stateless
-from policy.kube.timestamps import parse_time
-from policy.permits.approval.actors import requester_of, same
-from policy.permits.audit.trail import end_entry
-from policy.permits.errors import Refused
-from policy.plan.messages.failures import some
-from policy.upgrade.follow_ups import has_started_unlinked
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.intent import Deletion
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest, Ref, text_at
+from copyhold.policy.kube.contents import is_generated, is_stateless
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.permits.approval.actors import requester_of, same
+from copyhold.policy.permits.audit.trail import end_entry
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.upgrade.follow_ups import has_started_unlinked
 
 OVERLAP = timedelta(minutes=5)
 """How long before its start a follow-up is activated. A restart of the controller in that time causes no gap."""

@@ -39,14 +39,14 @@ from collections.abc import Callable
 from datetime import datetime
 from typing import Any
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from policy.kube.canonical import canonical
-from policy.kube.timestamps import parse_time
-from policy.permits import reasons
-from policy.permits.errors import Refused
-from policy.permits.phases.conditions import enter_phase
-from policy.permits.phases.manager_steps import (
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.policy.kube.canonical import canonical
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.permits import reasons
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.phases.conditions import enter_phase
+from copyhold.policy.permits.phases.manager_steps import (
     activate,
     auto_approve,
     await_review,
@@ -58,11 +58,11 @@ from policy.permits.phases.manager_steps import (
     retry,
     send_back,
 )
-from policy.permits.phases.request import UserRequest, illegal, unsupported
-from policy.permits.phases.review import approve, deny
-from policy.permits.phases.schedule import phase_of
-from policy.permits.phases.status_patch import StatusPatch
-from policy.permits.phases.transition import StatusChange, Transition
+from copyhold.policy.permits.phases.request import UserRequest, illegal, unsupported
+from copyhold.policy.permits.phases.review import approve, deny
+from copyhold.policy.permits.phases.schedule import phase_of
+from copyhold.policy.permits.phases.status_patch import StatusPatch
+from copyhold.policy.permits.phases.transition import StatusChange, Transition
 
 __all__ = [
     "StatusChange",

@@ -2,26 +2,35 @@
 
 from datetime import datetime
 
-from apis.copyhold.duration import extended_seconds
-from apis.copyhold.permitstatus import FailureStage, Phase
-from apis.meta import Manifest
-from apis.reasons import Reason
-from policy.kube.conditions import cut
-from policy.kube.timestamps import format_time, later, parse_time
-from policy.permits import reasons
-from policy.permits.approval.actors import SYSTEM, requester_of
-from policy.permits.approval.template_edits import with_review
-from policy.permits.audit.period import period_of
-from policy.permits.phases import restore
-from policy.permits.phases.conditions import PRUNED, READY_BY_PHASE, enter_phase, with_ready
-from policy.permits.phases.review import with_quorum
-from policy.permits.phases.schedule import ENDED, KEEP_DENIED, active_of, kept_until, phase_of, rules_of, time_limit, with_active
-from policy.permits.phases.snapshot import Snapshot
-from policy.permits.phases.transition import Transition
-from policy.permits.reasons import TransitionReason
-from policy.permits.revocation.sessions import session_warning
-from policy.permits.revocation.untraceable import untraceable_note
-from policy.upgrade.permits import is_kept_denial
+from copyhold.apis.copyhold.duration import extended_seconds
+from copyhold.apis.copyhold.permitstatus import FailureStage, Phase
+from copyhold.apis.meta import Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.policy.kube.conditions import cut
+from copyhold.policy.kube.timestamps import format_time, later, parse_time
+from copyhold.policy.permits import reasons
+from copyhold.policy.permits.approval.actors import SYSTEM, requester_of
+from copyhold.policy.permits.approval.template_edits import with_review
+from copyhold.policy.permits.audit.period import period_of
+from copyhold.policy.permits.phases import restore
+from copyhold.policy.permits.phases.conditions import PRUNED, READY_BY_PHASE, enter_phase, with_ready
+from copyhold.policy.permits.phases.review import with_quorum
+from copyhold.policy.permits.phases.schedule import (
+    ENDED,
+    KEEP_DENIED,
+    active_of,
+    kept_until,
+    phase_of,
+    rules_of,
+    time_limit,
+    with_active,
+)
+from copyhold.policy.permits.phases.snapshot import Snapshot
+from copyhold.policy.permits.phases.transition import Transition
+from copyhold.policy.permits.reasons import TransitionReason
+from copyhold.policy.permits.revocation.sessions import session_warning
+from copyhold.policy.permits.revocation.untraceable import untraceable_note
+from copyhold.policy.upgrade.permits import is_kept_denial
 
 AFTER_A_FIX = "after a fix in the cluster, run `copyhold permit retry`; after a fix of the template, request a new permit"
 """A retry uses the stored snapshot."""

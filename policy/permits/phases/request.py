@@ -2,11 +2,11 @@
 
 from datetime import datetime
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from apis.values import value_class
-from policy.permits.errors import Refused
-from policy.permits.phases.status_patch import StatusPatch
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.phases.status_patch import StatusPatch
 
 
 @value_class

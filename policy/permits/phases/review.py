@@ -3,24 +3,24 @@
 from dataclasses import replace
 from datetime import datetime
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from policy.kube.conditions import ready_of
-from policy.kube.timestamps import format_time
-from policy.permits import reasons
-from policy.permits.approval.actors import may_be_same, why_same
-from policy.permits.approval.approvals import required_approvals
-from policy.permits.approval.template_edits import is_edited, with_review
-from policy.permits.approval.terms import check_approval, check_comment, counting, quorum
-from policy.permits.errors import Refused
-from policy.permits.phases.conditions import enter_phase, with_ready
-from policy.permits.phases.request import UserRequest, illegal, unsupported
-from policy.permits.phases.schedule import UNDECIDED, deadline, rules_of
-from policy.permits.phases.snapshot import Snapshot
-from policy.permits.phases.status_patch import adjust
-from policy.permits.phases.transition import StatusChange, Transition
-from policy.permits.reasons import NOT_APPROVABLE, TransitionReason
-from policy.upgrade.permits import is_kept_denial
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.kube.timestamps import format_time
+from copyhold.policy.permits import reasons
+from copyhold.policy.permits.approval.actors import may_be_same, why_same
+from copyhold.policy.permits.approval.approvals import required_approvals
+from copyhold.policy.permits.approval.template_edits import is_edited, with_review
+from copyhold.policy.permits.approval.terms import check_approval, check_comment, counting, quorum
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.phases.conditions import enter_phase, with_ready
+from copyhold.policy.permits.phases.request import UserRequest, illegal, unsupported
+from copyhold.policy.permits.phases.schedule import UNDECIDED, deadline, rules_of
+from copyhold.policy.permits.phases.snapshot import Snapshot
+from copyhold.policy.permits.phases.status_patch import adjust
+from copyhold.policy.permits.phases.transition import StatusChange, Transition
+from copyhold.policy.permits.reasons import NOT_APPROVABLE, TransitionReason
+from copyhold.policy.upgrade.permits import is_kept_denial
 
 _CLEARED = "earlier approvals do not count, because they are too old or for another digest, or the template was changed"
 

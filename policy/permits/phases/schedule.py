@@ -20,15 +20,15 @@ from datetime import datetime
 from enum import StrEnum
 from typing import Any
 
-from apis.copyhold.duration import extended_seconds
-from apis.copyhold.permitstatus import Phase
-from apis.copyhold.permittemplate import Approvals
-from apis.meta import Manifest
-from apis.values import value_class
-from policy.kube.timestamps import EARLIEST, later, parse_time
-from policy.permits.phases.extension import OVERLAP
-from policy.permits.reasons import NOT_APPROVABLE, TransitionReason
-from policy.upgrade.permits import is_kept_denial
+from copyhold.apis.copyhold.duration import extended_seconds
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.copyhold.permittemplate import Approvals
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.timestamps import EARLIEST, later, parse_time
+from copyhold.policy.permits.phases.extension import OVERLAP
+from copyhold.policy.permits.reasons import NOT_APPROVABLE, TransitionReason
+from copyhold.policy.upgrade.permits import is_kept_denial
 
 _VALID_FOR = Approvals().valid_for
 

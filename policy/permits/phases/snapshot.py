@@ -2,9 +2,9 @@
 
 from collections.abc import Sequence
 
-from apis.meta import Manifest
-from apis.values import value_class
-from policy.permits.approval.digest import digest
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.policy.permits.approval.digest import digest
 
 
 @value_class

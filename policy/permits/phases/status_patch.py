@@ -4,12 +4,12 @@ from collections.abc import Mapping
 from datetime import datetime
 from typing import Any
 
-from apis.copyhold.duration import extended_seconds
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from apis.values import value_class
-from policy.kube.timestamps import format_time, parse_time
-from policy.permits.errors import Refused
+from copyhold.apis.copyhold.duration import extended_seconds
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.timestamps import format_time, parse_time
+from copyhold.policy.permits.errors import Refused
 
 _MAX_MESSAGE_LENGTH = 4096
 _MAX_TIME_LENGTH = 64  # the maximum length of a duration or a time

@@ -1,8 +1,8 @@
 """A transition of a permit, before it is appended to the audit trail."""
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from apis.values import value_class
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.apis.values import value_class
 
 
 @value_class

@@ -6,15 +6,15 @@ This is not a transition, so it ends when the edit is reverted. `approval.templa
 from collections.abc import Iterator
 from datetime import datetime
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from policy.permits.approval.approvable import count_eligible, unmeetable
-from policy.permits.approval.template_edits import is_edited, with_template_digest
-from policy.permits.approval.terms import check_limits, counting, objection, quorum
-from policy.permits.errors import Refused
-from policy.permits.phases.conditions import READY_BY_PHASE, with_ready
-from policy.permits.phases.review import with_quorum
-from policy.permits.reasons import APPROVAL_INVALID, NOT_APPROVABLE, TransitionReason
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.approval.approvable import count_eligible, unmeetable
+from copyhold.policy.permits.approval.template_edits import is_edited, with_template_digest
+from copyhold.policy.permits.approval.terms import check_limits, counting, objection, quorum
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.phases.conditions import READY_BY_PHASE, with_ready
+from copyhold.policy.permits.phases.review import with_quorum
+from copyhold.policy.permits.reasons import APPROVAL_INVALID, NOT_APPROVABLE, TransitionReason
 
 
 def while_waiting(permit: Manifest, present: Manifest | str, now: datetime) -> Manifest:

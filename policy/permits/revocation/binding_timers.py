@@ -9,9 +9,9 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from datetime import datetime, timedelta
 
-from apis.intent import Creation, Deletion, Group, Intent
-from apis.kind import Parent
-from apis.meta import (
+from copyhold.apis.intent import Creation, Deletion, Group, Intent
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import (
     FAIL_SAFE_PREFIX,
     LOCAL_PREFIX,
     ORIGIN_PREFIX,
@@ -23,12 +23,12 @@ from apis.meta import (
     Ref,
     text_at,
 )
-from policy.kube.contents import is_binding
-from policy.kube.timestamps import parse_time
-from policy.kube.velero import EXCLUDE_LABEL
-from policy.permits.revocation.fail_safe import DELAY, finished_at, job_places, timer_job, ttl_for
-from policy.ssa.origin import PERMIT_TITLE, origin_value
-from policy.ssa.payload import target_annotation
+from copyhold.policy.kube.contents import is_binding
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.kube.velero import EXCLUDE_LABEL
+from copyhold.policy.permits.revocation.fail_safe import DELAY, finished_at, job_places, timer_job, ttl_for
+from copyhold.policy.ssa.origin import PERMIT_TITLE, origin_value
+from copyhold.policy.ssa.payload import target_annotation
 
 ALTERED = "an admission policy changes the Job of its timer"
 

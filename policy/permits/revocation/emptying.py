@@ -1,8 +1,8 @@
 """Ends the effect of a deleted target that a finalizer keeps."""
 
-from apis.meta import GROUP, RBAC, Key, Manifest
-from policy.kube.contents import is_binding
-from policy.ssa.entries import pinned
+from copyhold.apis.meta import GROUP, RBAC, Key, Manifest
+from copyhold.policy.kube.contents import is_binding
+from copyhold.policy.ssa.entries import pinned
 
 _NETWORK_POLICY = ("networking.k8s.io", "NetworkPolicy")
 _CONTENT = {

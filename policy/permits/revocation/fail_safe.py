@@ -11,13 +11,13 @@ from dataclasses import replace
 from datetime import datetime
 from typing import NamedTuple
 
-from apis.intent import Creation, Deletion, Group, Intent, Policy
-from apis.meta import FAIL_SAFE_PREFIX, RBAC, Key, Manifest, Ref, text_at
-from apis.problems import Invalid
-from apis.reasons import Reason
-from policy.kube import quantity
-from policy.kube.contents import STORAGE_KINDS
-from policy.kube.timestamps import parse_time
+from copyhold.apis.intent import Creation, Deletion, Group, Intent, Policy
+from copyhold.apis.meta import FAIL_SAFE_PREFIX, RBAC, Key, Manifest, Ref, text_at
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.policy.kube import quantity
+from copyhold.policy.kube.contents import STORAGE_KINDS
+from copyhold.policy.kube.timestamps import parse_time
 
 GROUP_NAME = "spec.failSafe"
 """The name of the timers' group in the snapshot. No group of a template can have it."""

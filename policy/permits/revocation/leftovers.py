@@ -17,15 +17,15 @@ from collections.abc import Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta
 
-from apis.meta import RBAC, Key, Manifest
-from apis.reasons import Reason
-from policy.kube.cluster_objects import belongs_to_cluster
-from policy.kube.contents import STORAGE_KINDS
-from policy.kube.timestamps import parse_time
-from policy.kube.velero import RESTORE_LABEL
-from policy.plan.decide import Decision, Item, Verb
-from policy.plan.ownership.peers import Proof
-from policy.ssa.permit_marks import PermitMarks
+from copyhold.apis.meta import RBAC, Key, Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.policy.kube.cluster_objects import belongs_to_cluster
+from copyhold.policy.kube.contents import STORAGE_KINDS
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.kube.velero import RESTORE_LABEL
+from copyhold.policy.plan.decide import Decision, Item, Verb
+from copyhold.policy.plan.ownership.peers import Proof
+from copyhold.policy.ssa.permit_marks import PermitMarks
 
 UNKNOWN_POLICY = "an earlier release wrote it, so its policy.deletion is unknown: delete it, or keep it"
 UNKNOWN_FIELDS = "its managedFields do not show which fields the permit applied: remove these fields by hand, then keep it"

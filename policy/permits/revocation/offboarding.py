@@ -2,17 +2,17 @@
 
 from collections.abc import Iterable, Sequence
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest, text_at
-from policy.permits.approval.actors import same
-from policy.permits.approval.iam import with_shared_uid
-from policy.permits.permissions.grantees import is_grantee
-from policy.permits.permissions.grants import ANYBODY
-from policy.permits.permissions.roles import BINDINGS, Binding, subject
-from policy.permits.phases.schedule import ENDED, active_of, with_active
-from policy.permits.revocation.remains import Query, needs_search, queries, remaining
-from policy.permits.templates.parameters import strings_in_params
-from policy.platforms import NO_PRESET, Preset
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest, text_at
+from copyhold.policy.permits.approval.actors import same
+from copyhold.policy.permits.approval.iam import with_shared_uid
+from copyhold.policy.permits.permissions.grantees import is_grantee
+from copyhold.policy.permits.permissions.grants import ANYBODY
+from copyhold.policy.permits.permissions.roles import BINDINGS, Binding, subject
+from copyhold.policy.permits.phases.schedule import ENDED, active_of, with_active
+from copyhold.policy.permits.revocation.remains import Query, needs_search, queries, remaining
+from copyhold.policy.permits.templates.parameters import strings_in_params
+from copyhold.policy.platforms import NO_PRESET, Preset
 
 
 def permits_of(user: str, permits: Sequence[Manifest], preset: Preset = NO_PRESET) -> list[Manifest]:

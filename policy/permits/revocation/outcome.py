@@ -5,16 +5,16 @@ They have the phase Expired and no new field, so earlier releases verify them.
 
 from datetime import datetime, timedelta
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from policy.kube.conditions import ready_of
-from policy.kube.timestamps import parse_time
-from policy.permits.approval.actors import SYSTEM
-from policy.permits.notifications.summary import joined, shorten
-from policy.permits.phases.schedule import active_of, holds
-from policy.permits.phases.transition import Transition
-from policy.permits.reasons import OUTCOMES, TransitionReason
-from policy.permits.revocation.remains import MAX_LISTED, needs_search, retry_of, titles
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.permits.approval.actors import SYSTEM
+from copyhold.policy.permits.notifications.summary import joined, shorten
+from copyhold.policy.permits.phases.schedule import active_of, holds
+from copyhold.policy.permits.phases.transition import Transition
+from copyhold.policy.permits.reasons import OUTCOMES, TransitionReason
+from copyhold.policy.permits.revocation.remains import MAX_LISTED, needs_search, retry_of, titles
 
 REVOCATION_GRACE = timedelta(seconds=10)
 """How long a revocation may take before it is recorded as incomplete."""

@@ -7,17 +7,17 @@ from collections.abc import Collection
 from datetime import datetime, timedelta
 from typing import NamedTuple
 
-from apis.copyhold.duration import extended_seconds
-from apis.copyhold.permitrecord import FINDING_LABEL, KIND, NAMESPACE_LABEL
-from apis.kind import Parent
-from apis.meta import GROUP, Manifest
-from apis.problems import Problem
-from policy.kube.canonical import canonical
-from policy.kube.conditions import condition
-from policy.kube.timestamps import format_time, later, parse_time
-from policy.permits.audit.excess import excess_of
-from policy.permits.audit.period import period_of
-from policy.permits.phases.schedule import kept_until
+from copyhold.apis.copyhold.duration import extended_seconds
+from copyhold.apis.copyhold.permitrecord import FINDING_LABEL, KIND, NAMESPACE_LABEL
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import GROUP, Manifest
+from copyhold.apis.problems import Problem
+from copyhold.policy.kube.canonical import canonical
+from copyhold.policy.kube.conditions import condition
+from copyhold.policy.kube.timestamps import format_time, later, parse_time
+from copyhold.policy.permits.audit.excess import excess_of
+from copyhold.policy.permits.audit.period import period_of
+from copyhold.policy.permits.phases.schedule import kept_until
 
 KEEP_UNTIL = f"{GROUP}/keep-until"
 TENANT = f"{GROUP}/record-tenant"

@@ -7,16 +7,16 @@ from collections.abc import Iterable, Mapping
 from datetime import datetime, timedelta
 from typing import NamedTuple
 
-from apis.copyhold.resourcepermit import TemplateKind
-from apis.meta import GROUP, RBAC, Key, Manifest
-from policy.kube.timestamps import format_time, parse_time
-from policy.permits.permissions.access import namespaces_of
-from policy.permits.permissions.grants import overlaps
-from policy.permits.permissions.risks import Risk, risks_of
-from policy.permits.phases.schedule import active_of, with_active
-from policy.permits.reasons import TransitionReason
-from policy.ssa.origin import LOCAL_TITLE, Origin, origins
-from policy.ssa.permit_marks import permit_marks
+from copyhold.apis.copyhold.resourcepermit import TemplateKind
+from copyhold.apis.meta import GROUP, RBAC, Key, Manifest
+from copyhold.policy.kube.timestamps import format_time, parse_time
+from copyhold.policy.permits.permissions.access import namespaces_of
+from copyhold.policy.permits.permissions.grants import overlaps
+from copyhold.policy.permits.permissions.risks import Risk, risks_of
+from copyhold.policy.permits.phases.schedule import active_of, with_active
+from copyhold.policy.permits.reasons import TransitionReason
+from copyhold.policy.ssa.origin import LOCAL_TITLE, Origin, origins
+from copyhold.policy.ssa.permit_marks import permit_marks
 
 MAX_LISTED = 50
 """The maximum length of each list in `status.active.remains`."""

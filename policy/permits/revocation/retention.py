@@ -1,6 +1,6 @@
 """Applies the installation's default for `keepFor`."""
 
-from apis.meta import Manifest, text_at
+from copyhold.apis.meta import Manifest, text_at
 
 
 def with_default_retention(template: Manifest, default: str) -> Manifest:

@@ -1,9 +1,9 @@
 """Decides whether connections can outlast a permit. The API server authorizes a connection only when it is opened."""
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from policy.permits.permissions.grants import amounts_to_all, overlaps
-from policy.permits.phases.schedule import active_of
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.permissions.grants import amounts_to_all, overlaps
+from copyhold.policy.permits.phases.schedule import active_of
 
 OPEN_SESSIONS = (
     "Open sessions continue after the end of a permit, such as a shell, a port-forward or logs -f. "

@@ -1,10 +1,10 @@
 """When the ServiceAccount of a parent may release the target of a permit whose runner cannot."""
 
-from apis.copyhold.globaltenantresource import KIND as GLOBAL
-from apis.kind import Parent
-from apis.record import Record
-from policy.plan.decision import Decision, Verb
-from policy.plan.ownership.peers import Proof
+from copyhold.apis.copyhold.globaltenantresource import KIND as GLOBAL
+from copyhold.apis.kind import Parent
+from copyhold.apis.record import Record
+from copyhold.policy.plan.decision import Decision, Verb
+from copyhold.policy.plan.ownership.peers import Proof
 
 
 def may_have_substitute(permit: Parent, record: Record) -> bool:

@@ -3,9 +3,9 @@
 from collections.abc import Mapping
 from typing import Any
 
-from apis.meta import Manifest
-from policy.permits.permissions.grants import overlaps
-from policy.permits.permissions.risks import Risk, risks_of
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.permissions.grants import overlaps
+from copyhold.policy.permits.permissions.risks import Risk, risks_of
 
 _IDENTITIES = ("users", "groups", "serviceaccounts", "nodes")
 

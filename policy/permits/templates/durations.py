@@ -2,13 +2,13 @@
 
 from collections.abc import Iterable, Iterator
 
-from apis.copyhold.duration import extended_seconds
-from apis.copyhold.permittemplate import DEFAULT_LIMIT
-from apis.intent import Creation, Deletion, Group
-from apis.meta import Key, Manifest, Ref
-from policy.kube.contents import is_generated, is_stateless
-from policy.plan.messages.failures import some
-from policy.rbac.needs import target_kind
+from copyhold.apis.copyhold.duration import extended_seconds
+from copyhold.apis.copyhold.permittemplate import DEFAULT_LIMIT
+from copyhold.apis.intent import Creation, Deletion, Group
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.policy.kube.contents import is_generated, is_stateless
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.rbac.needs import target_kind
 
 
 def longest_duration(spec: Manifest) -> str | None:

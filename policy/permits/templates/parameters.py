@@ -1,7 +1,7 @@
 """Reads the names that a permit's parameters may contain. Before the permit is rendered, they are the only sign of a grantee."""
 
-from apis.meta import Manifest
-from policy.kube.strings import strings_in
+from copyhold.apis.meta import Manifest
+from copyhold.policy.kube.strings import strings_in
 
 
 def strings_in_params(permit: Manifest) -> set[str]:

@@ -1,7 +1,7 @@
 """The kinds that a permit may not apply, whatever their names and namespaces."""
 
-from apis.kind import kinds
-from apis.meta import GROUP, RBAC, Manifest, text_at
+from copyhold.apis.kind import kinds
+from copyhold.apis.meta import GROUP, RBAC, Manifest, text_at
 
 ADMISSION = "admissionregistration.k8s.io"
 

@@ -6,12 +6,12 @@ A template that is not Ready refuses all requests. A target therefore counts onl
 from collections.abc import Iterator
 from dataclasses import replace
 
-from apis.intent import Creation, Identity
-from apis.meta import Manifest, text_at
-from apis.values import value_class
-from policy.plan.messages.denials import see_rbac
-from policy.rbac.needs import Outline, target_kind, targets_of
-from policy.rbac.placeholders import is_fixed, placeholder
+from copyhold.apis.intent import Creation, Identity
+from copyhold.apis.meta import Manifest, text_at
+from copyhold.apis.values import value_class
+from copyhold.policy.plan.messages.denials import see_rbac
+from copyhold.policy.rbac.needs import Outline, target_kind, targets_of
+from copyhold.policy.rbac.placeholders import is_fixed, placeholder
 
 LIMIT = 5
 """How many targets are checked, and how many values of a parameter. A tenant chooses the size of a template."""

@@ -13,11 +13,11 @@
 
 from collections.abc import Iterable
 
-from apis.intent import Group
-from apis.meta import Manifest, text_at
-from policy.permits.permissions.roles import BINDINGS, ROLES
-from policy.rbac.needs import targets_of
-from policy.rbac.placeholders import UNKNOWN, is_fixed, placeholder
+from copyhold.apis.intent import Group
+from copyhold.apis.meta import Manifest, text_at
+from copyhold.policy.permits.permissions.roles import BINDINGS, ROLES
+from copyhold.policy.rbac.needs import targets_of
+from copyhold.policy.rbac.placeholders import UNKNOWN, is_fixed, placeholder
 
 UNKNOWN_ROLE: Manifest = {"unknown": True}
 UNKNOWN_RULE: Manifest = {"unknown": True}

@@ -2,16 +2,16 @@
 
 from collections.abc import Iterable, Mapping, Sequence
 
-from apis.copyhold.resourcepermit import REVIEW, TemplateKind
-from apis.copyhold.subject import SubjectKind
-from apis.intent import Creation, Deletion, Group
-from apis.meta import GROUP, Manifest, text_at
-from apis.reasons import Reason
-from policy.account import AUTHENTICATED, groups_of
-from policy.permits.notifications.summary import joined
-from policy.permits.revocation.fail_safe import JOB_COUNT, job_places
-from policy.rbac.needs import target_kind, targets_of
-from policy.rbac.permissions import BINDINGS, ROLES
+from copyhold.apis.copyhold.resourcepermit import REVIEW, TemplateKind
+from copyhold.apis.copyhold.subject import SubjectKind
+from copyhold.apis.intent import Creation, Deletion, Group
+from copyhold.apis.meta import GROUP, Manifest, text_at
+from copyhold.apis.reasons import Reason
+from copyhold.policy.account import AUTHENTICATED, groups_of
+from copyhold.policy.permits.notifications.summary import joined
+from copyhold.policy.permits.revocation.fail_safe import JOB_COUNT, job_places
+from copyhold.policy.rbac.needs import target_kind, targets_of
+from copyhold.policy.rbac.permissions import BINDINGS, ROLES
 
 WARNINGS = (
     Reason.REVIEWER_ROLE_MISSING,

@@ -4,18 +4,18 @@ from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import NamedTuple
 
-from apis.intent import Group, Intent, Query, Scope
-from apis.meta import Key, Manifest, split_api_version
-from apis.parts import is_several, is_shared_with_spec
-from apis.record import SHARED, Record
-from policy.kube.contents import grants_access, has_data, is_access
-from policy.plan.changes import with_record
-from policy.plan.decision import Decision
-from policy.plan.for_each.part_index import PartIndex
-from policy.plan.order import Plan
-from policy.plan.sources.queries import query_variables
-from policy.plan.subjects import loses_people
-from policy.ssa.payload import digest_of
+from copyhold.apis.intent import Group, Intent, Query, Scope
+from copyhold.apis.meta import Key, Manifest, split_api_version
+from copyhold.apis.parts import is_several, is_shared_with_spec
+from copyhold.apis.record import SHARED, Record
+from copyhold.policy.kube.contents import grants_access, has_data, is_access
+from copyhold.policy.plan.changes import with_record
+from copyhold.policy.plan.decision import Decision
+from copyhold.policy.plan.for_each.part_index import PartIndex
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.plan.sources.queries import query_variables
+from copyhold.policy.plan.subjects import loses_people
+from copyhold.policy.ssa.payload import digest_of
 
 ItemDigests = Mapping[tuple[str, str], str]
 """The digest of each item, by part and group."""

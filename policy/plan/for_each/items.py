@@ -5,19 +5,19 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
-from apis.advice import advised
-from apis.intent import Group, Intent, Policy
-from apis.meta import Key
-from apis.parts import ItemSet, digest_of_item, is_several, is_single, item_key, listed_digests, several
-from apis.problems import Blocked, Invalid
-from apis.reasons import Reason
-from apis.record import SHARED, Record
-from policy.kube.contents import Stake, grants_access, has_data, stake_of
-from policy.plan.producers.doubt import has_one_unit, is_kept_by_item
-from policy.plan.producers.failed_items import FailedItems
-from policy.plan.producers.recorded import names_its_item
-from policy.ssa.payload import Desired, digest_of
-from policy.tenancy import Tenancy, Unit, is_reserved
+from copyhold.apis.advice import advised
+from copyhold.apis.intent import Group, Intent, Policy
+from copyhold.apis.meta import Key
+from copyhold.apis.parts import ItemSet, digest_of_item, is_several, is_single, item_key, listed_digests, several
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED, Record
+from copyhold.policy.kube.contents import Stake, grants_access, has_data, stake_of
+from copyhold.policy.plan.producers.doubt import has_one_unit, is_kept_by_item
+from copyhold.policy.plan.producers.failed_items import FailedItems
+from copyhold.policy.plan.producers.recorded import names_its_item
+from copyhold.policy.ssa.payload import Desired, digest_of
+from copyhold.policy.tenancy import Tenancy, Unit, is_reserved
 
 _NO_ITEM = ""
 """The item of a rendering of a group without `forEach`."""

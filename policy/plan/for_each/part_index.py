@@ -2,9 +2,9 @@
 
 from collections.abc import Iterable
 
-from apis.parts import is_several, listed_digests, split_part
-from apis.record import SHARED, Record
-from policy.ssa.payload import Desired
+from copyhold.apis.parts import is_several, listed_digests, split_part
+from copyhold.apis.record import SHARED, Record
+from copyhold.policy.ssa.payload import Desired
 
 
 class PartIndex:

@@ -2,9 +2,9 @@
 
 from collections.abc import Sequence
 
-from apis.problems import Problem
-from apis.reasons import Reason
-from policy.plan.decide import Decision, Verb
+from copyhold.apis.problems import Problem
+from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.decide import Decision, Verb
 
 
 def outside_foreign_namespaces(decisions: Sequence[Decision]) -> Sequence[Decision]:

@@ -3,15 +3,15 @@
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence, Set
 from typing import NamedTuple
 
-from apis.intent import Intent
-from apis.meta import Key, Ref, text_at
-from apis.problems import Invalid
-from apis.record import Record
-from policy.kube.contents import CRD, has_data
-from policy.plan.for_each.items import has_failed_item, has_rendered, may_belong_to, without_rivals
-from policy.plan.order import distinct
-from policy.plan.producers.failed_items import FailedItems
-from policy.ssa.payload import Desired
+from copyhold.apis.intent import Intent
+from copyhold.apis.meta import Key, Ref, text_at
+from copyhold.apis.problems import Invalid
+from copyhold.apis.record import Record
+from copyhold.policy.kube.contents import CRD, has_data
+from copyhold.policy.plan.for_each.items import has_failed_item, has_rendered, may_belong_to, without_rivals
+from copyhold.policy.plan.order import distinct
+from copyhold.policy.plan.producers.failed_items import FailedItems
+from copyhold.policy.ssa.payload import Desired
 
 Refusal = tuple[Desired, Invalid]
 

@@ -2,17 +2,17 @@
 
 from dataclasses import replace
 
-from apis.advice import advised
-from apis.kind import Parent
-from apis.meta import text_at
-from apis.problems import Blocked, Gone, Problem
-from apis.reasons import Reason
-from policy.kube.contents import is_binding
-from policy.plan.bind_roles import BIND_ROLES, bind_roles
-from policy.plan.decision import Decision, Owner, Verb
-from policy.plan.messages.denials import Denial, rbac_remedy
-from policy.ssa.fields import at
-from policy.ssa.payload import Desired
+from copyhold.apis.advice import advised
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import text_at
+from copyhold.apis.problems import Blocked, Gone, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.policy.kube.contents import is_binding
+from copyhold.policy.plan.bind_roles import BIND_ROLES, bind_roles
+from copyhold.policy.plan.decision import Decision, Owner, Verb
+from copyhold.policy.plan.messages.denials import Denial, rbac_remedy
+from copyhold.policy.ssa.fields import at
+from copyhold.policy.ssa.payload import Desired
 
 
 def literal_roles(parent: Parent) -> frozenset[str]:

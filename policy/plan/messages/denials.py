@@ -3,15 +3,15 @@
 import re
 from collections.abc import Sequence
 
-from apis.advice import advised
-from apis.intent import Identity
-from apis.kind import Parent
-from apis.problems import Forbidden, Problem
-from apis.reasons import Reason
-from apis.suggest import did_you_mean
-from apis.values import value_class
-from policy.kube.conditions import cut
-from policy.plan.messages.failures import some
+from copyhold.apis.advice import advised
+from copyhold.apis.intent import Identity
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Forbidden, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.suggest import did_you_mean
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.conditions import cut
+from copyhold.policy.plan.messages.failures import some
 
 _DENIAL = re.compile(
     r'(?P<subject>.*?)\S+(?: "[^"]*")? is forbidden: User "system:serviceaccount:(?P<home>[^:"]+):(?P<name>[^:"]+)" '

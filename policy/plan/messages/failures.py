@@ -5,10 +5,10 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
-from apis.meta import Manifest
-from apis.parts import is_single
-from apis.record import Record
-from policy.kube.conditions import cut
+from copyhold.apis.meta import Manifest
+from copyhold.apis.parts import is_single
+from copyhold.apis.record import Record
+from copyhold.policy.kube.conditions import cut
 
 MAX_NAMES = 3
 """How many targets or namespaces are named for one cause."""

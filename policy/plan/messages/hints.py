@@ -5,16 +5,16 @@ from dataclasses import replace
 from itertools import chain
 from typing import NamedTuple
 
-from apis.advice import with_remedy
-from apis.intent import Family, Group, Intent, Query, ScopeKind
-from apis.meta import ACCOUNTS_NAMESPACE, TENANT_LABEL, Manifest, Ref
-from apis.problems import Blocked
-from apis.reasons import Reason
-from apis.values import value_class
-from policy.kube.conditions import cut
-from policy.record_index import RecordIndex
-from policy.ssa.ownership import DATA_FIELDS
-from policy.tenancy import (
+from copyhold.apis.advice import with_remedy
+from copyhold.apis.intent import Family, Group, Intent, Query, ScopeKind
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE, TENANT_LABEL, Manifest, Ref
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.conditions import cut
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.ssa.ownership import DATA_FIELDS
+from copyhold.policy.tenancy import (
     CAPSULE_MEMBER,
     SYSTEM_PREFIX,
     UNCLEAR,

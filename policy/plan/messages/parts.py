@@ -3,11 +3,11 @@
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from apis.meta import Manifest
-from apis.reasons import Reason
-from apis.record import MESSAGE_LIMIT, Record
-from policy.kube.conditions import cut
-from policy.plan.messages.failures import by_cause, counted, own_message, some
+from copyhold.apis.meta import Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import MESSAGE_LIMIT, Record
+from copyhold.policy.kube.conditions import cut
+from copyhold.policy.plan.messages.failures import by_cause, counted, own_message, some
 
 FIELD = "failures"
 

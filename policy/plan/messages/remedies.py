@@ -3,13 +3,13 @@
 from collections.abc import Collection, Sequence
 from shlex import join
 
-from apis.advice import advised
-from apis.instance_keys import OUTPUT_FINALIZER
-from apis.intent import Deletion
-from apis.meta import GROUP, Key
-from policy.kube.arguments import key_arguments
-from policy.plan.messages.failures import some
-from policy.ssa.payload import Desired
+from copyhold.apis.advice import advised
+from copyhold.apis.instance_keys import OUTPUT_FINALIZER
+from copyhold.apis.intent import Deletion
+from copyhold.apis.meta import GROUP, Key
+from copyhold.policy.kube.arguments import key_arguments
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.ssa.payload import Desired
 
 RENAME = "give the target another name"
 ADOPT = "set policy.creation: Merge to adopt it"

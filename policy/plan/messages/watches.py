@@ -3,8 +3,8 @@
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from policy.plan.messages.denials import see_rbac
-from policy.plan.messages.failures import some
+from copyhold.policy.plan.messages.denials import see_rbac
+from copyhold.policy.plan.messages.failures import some
 
 _ALL_SECRETS = "set the chart value watch.secrets to true"
 _GRANT_KIND = 'grant it list and watch with a ClusterRole labelled rbac.copyhold.dev/aggregate-to-watch: "true"'

@@ -2,8 +2,8 @@
 
 from enum import Enum, auto
 
-from apis.values import value_class
-from policy.ssa.ownership import Holding
+from copyhold.apis.values import value_class
+from copyhold.policy.ssa.ownership import Holding
 
 
 class Precedence(Enum):

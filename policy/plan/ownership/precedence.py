@@ -3,19 +3,19 @@
 from collections.abc import Mapping
 from dataclasses import replace
 
-from apis.advice import advised
-from apis.intent import Creation, Protection
-from apis.kind import Parent
-from apis.meta import Key
-from apis.reasons import Reason
-from apis.record import Record
-from apis.seen import ConflictBasis
-from policy.kube.contents import has_data
-from policy.plan.decision import Decision, Item, Owner, Verb
-from policy.plan.messages.failures import some
-from policy.ssa.agreement import disputed
-from policy.ssa.ownership import Holding, Live
-from policy.ssa.payload import Desired
+from copyhold.apis.advice import advised
+from copyhold.apis.intent import Creation, Protection
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.seen import ConflictBasis
+from copyhold.policy.kube.contents import has_data
+from copyhold.policy.plan.decision import Decision, Item, Owner, Verb
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.ssa.agreement import disputed
+from copyhold.policy.ssa.ownership import Holding, Live
+from copyhold.policy.ssa.payload import Desired
 
 
 def possibly_joinable(item: Item) -> tuple[Holding, ...]:

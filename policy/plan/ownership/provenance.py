@@ -2,12 +2,12 @@
 
 from dataclasses import replace
 
-from apis.kind import Parent
-from apis.meta import Key
-from apis.record import Record
-from policy.plan.decision import Item, Owner
-from policy.ssa.origin import Origin
-from policy.ssa.ownership import Live
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.apis.record import Record
+from copyhold.policy.plan.decision import Item, Owner
+from copyhold.policy.ssa.origin import Origin
+from copyhold.policy.ssa.ownership import Live
 
 
 def is_managed(item: Item, owner: Owner) -> bool:

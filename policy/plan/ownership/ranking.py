@@ -13,13 +13,13 @@ from collections.abc import Callable
 from dataclasses import replace
 from functools import cache
 
-from apis.copyhold.resourcepermit import runner_of
-from apis.intent import Identity
-from apis.kind import EVERY, Parent, parents
-from policy.plan.decision import Item
-from policy.plan.ownership.peers import Peer, Precedence
-from policy.ssa.ownership import MANAGER_PREFIX, Holding
-from policy.tenancy import Tenancy
+from copyhold.apis.copyhold.resourcepermit import runner_of
+from copyhold.apis.intent import Identity
+from copyhold.apis.kind import EVERY, Parent, parents
+from copyhold.policy.plan.decision import Item
+from copyhold.policy.plan.ownership.peers import Peer, Precedence
+from copyhold.policy.ssa.ownership import MANAGER_PREFIX, Holding
+from copyhold.policy.tenancy import Tenancy
 
 ParentOf = Callable[[str], Parent | None]
 

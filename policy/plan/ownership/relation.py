@@ -2,10 +2,10 @@
 
 from enum import Enum, auto
 
-from policy.plan.decision import Item, Owner
-from policy.plan.ownership.peers import Proof
-from policy.plan.ownership.precedence import is_evicting
-from policy.plan.ownership.provenance import is_managed, restored_origin, was_created
+from copyhold.policy.plan.decision import Item, Owner
+from copyhold.policy.plan.ownership.peers import Proof
+from copyhold.policy.plan.ownership.precedence import is_evicting
+from copyhold.policy.plan.ownership.provenance import is_managed, restored_origin, was_created
 
 
 class Relation(Enum):

@@ -2,13 +2,13 @@
 
 from dataclasses import replace
 
-from apis.intent import Protection
-from apis.meta import ORIGIN_PREFIX, Key, Manifest
-from apis.problems import Problem
-from policy.plan.decision import Item
-from policy.ssa.origin import LEFT, left_origin, origin_value
-from policy.ssa.orphaning import locked_digest
-from policy.ssa.ownership import Live, observe
+from copyhold.apis.intent import Protection
+from copyhold.apis.meta import ORIGIN_PREFIX, Key, Manifest
+from copyhold.apis.problems import Problem
+from copyhold.policy.plan.decision import Item
+from copyhold.policy.ssa.origin import LEFT, left_origin, origin_value
+from copyhold.policy.ssa.orphaning import locked_digest
+from copyhold.policy.ssa.ownership import Live, observe
 
 
 def must_be_unedited(item: Item) -> bool:

@@ -7,16 +7,16 @@ would be lost.
 from collections.abc import Iterable, Mapping
 from datetime import datetime
 
-from apis.kind import Kind, Parent
-from apis.meta import Key, Manifest
-from apis.reasons import Reason
-from policy.kube.timestamps import parse_time
-from policy.kube.velero import RESTORE_LABEL, is_restored_by_velero
-from policy.plan.decide import Decision, Verb
-from policy.ssa.entries import PATCHER, below, entries_of, predates_object, with_entries
-from policy.ssa.ownership import applied_by, field_manager
-from policy.ssa.payload import Desired
-from policy.ssa.writers import WIPED
+from copyhold.apis.kind import Kind, Parent
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.kube.velero import RESTORE_LABEL, is_restored_by_velero
+from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.ssa.entries import PATCHER, below, entries_of, predates_object, with_entries
+from copyhold.policy.ssa.ownership import applied_by, field_manager
+from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.ssa.writers import WIPED
 
 CONDITIONAL_WAIT = 60.0
 """The wait in seconds for a target whose content may be generated only once: see `_is_conditional`."""

@@ -6,13 +6,13 @@ A user can write any metadata on an orphan. The proof is therefore a digest in t
 from collections.abc import Sequence
 from dataclasses import replace
 
-from apis.intent import Creation, Deletion
-from apis.kind import Parent
-from apis.meta import Manifest
-from policy.plan.decision import Decision, Item, Owner, Verb
-from policy.ssa.entries import entries_of
-from policy.ssa.ownership import observe
-from policy.ssa.payload import digest_of
+from copyhold.apis.intent import Creation, Deletion
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.policy.plan.decision import Decision, Item, Owner, Verb
+from copyhold.policy.ssa.entries import entries_of
+from copyhold.policy.ssa.ownership import observe
+from copyhold.policy.ssa.payload import digest_of
 
 MAX_ORPHANS = 1_000
 """How many of its latest orphans a parent recognises."""

@@ -5,16 +5,16 @@ A tenant who can write a source or an item chooses that name, and could otherwis
 
 from dataclasses import replace
 
-from apis.intent import Creation, Group, Protection
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.record import Record
-from policy.plan.decision import Item
-from policy.plan.ownership.peers import Precedence, Proof
-from policy.ssa.agreement import differences
-from policy.ssa.fields import at
-from policy.ssa.ownership import Holding
-from policy.ssa.payload import Desired
+from copyhold.apis.intent import Creation, Group, Protection
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.record import Record
+from copyhold.policy.plan.decision import Item
+from copyhold.policy.plan.ownership.peers import Precedence, Proof
+from copyhold.policy.ssa.agreement import differences
+from copyhold.policy.ssa.fields import at
+from copyhold.policy.ssa.ownership import Holding
+from copyhold.policy.ssa.payload import Desired
 
 
 def is_selected(group: Group, manifest: Manifest, *, is_copy: bool) -> bool:

@@ -2,17 +2,17 @@
 
 from collections.abc import Iterator, Mapping
 
-from apis.intent import Creation
-from apis.meta import Key
-from apis.record import MESSAGE_LIMIT
-from policy.kube.conditions import cut
-from policy.kube.contents import has_values
-from policy.plan.decision import Item
-from policy.plan.messages.failures import some
-from policy.ssa.ownership import Live
-from policy.ssa.take_over import HELM_RELEASE
-from policy.ssa.writers import HELM, Writer
-from policy.upgrade.takeovers import may_be_taken, unfinished_roles
+from copyhold.apis.intent import Creation
+from copyhold.apis.meta import Key
+from copyhold.apis.record import MESSAGE_LIMIT
+from copyhold.policy.kube.conditions import cut
+from copyhold.policy.kube.contents import has_values
+from copyhold.policy.plan.decision import Item
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.ssa.ownership import Live
+from copyhold.policy.ssa.take_over import HELM_RELEASE
+from copyhold.policy.ssa.writers import HELM, Writer
+from copyhold.policy.upgrade.takeovers import may_be_taken, unfinished_roles
 
 
 def unfinished(item: Item, live: Live) -> list[Writer]:

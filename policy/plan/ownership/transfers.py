@@ -3,24 +3,24 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from apis.intent import Creation
-from apis.meta import Manifest
-from apis.reasons import Reason
-from apis.record import Record
-from policy.plan.decision import Decision, Item, Owner, Verb
-from policy.plan.hooks import hooks_of
-from policy.plan.ownership.precedence import locks, overridden
-from policy.plan.ownership.takeovers import takeover_note, unfinished
-from policy.ssa.entries import entries_of, own_entry
-from policy.ssa.field_sets import Fields, fields_of
-from policy.ssa.hand_over import from_parents
-from policy.ssa.overriding import evicted, exclusive_fields, over_co_owners, over_local_parents
-from policy.ssa.ownership import Holding, observe
-from policy.ssa.payload import Desired
-from policy.ssa.take_over import TakeOver
-from policy.ssa.transfer import Transfer, inherited, rendered
-from policy.ssa.writers import applied_by_parents, writers_of
-from policy.upgrade.takeovers import unfinished_roles
+from copyhold.apis.intent import Creation
+from copyhold.apis.meta import Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.policy.plan.decision import Decision, Item, Owner, Verb
+from copyhold.policy.plan.hooks import hooks_of
+from copyhold.policy.plan.ownership.precedence import locks, overridden
+from copyhold.policy.plan.ownership.takeovers import takeover_note, unfinished
+from copyhold.policy.ssa.entries import entries_of, own_entry
+from copyhold.policy.ssa.field_sets import Fields, fields_of
+from copyhold.policy.ssa.hand_over import from_parents
+from copyhold.policy.ssa.overriding import evicted, exclusive_fields, over_co_owners, over_local_parents
+from copyhold.policy.ssa.ownership import Holding, observe
+from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.ssa.take_over import TakeOver
+from copyhold.policy.ssa.transfer import Transfer, inherited, rendered
+from copyhold.policy.ssa.writers import applied_by_parents, writers_of
+from copyhold.policy.upgrade.takeovers import unfinished_roles
 
 
 def may_inherit(decision: Decision, owner: Owner) -> bool:

@@ -4,16 +4,16 @@ from collections.abc import Callable, Container, Iterator, Sequence
 from enum import StrEnum
 from typing import NamedTuple
 
-from apis import capsule
-from apis.copyhold.tenant import namespaces as selector_of
-from apis.intent import Group, Intent, Query, ScopeKind
-from apis.meta import Key
-from apis.parts import is_shared_with_spec, is_single
-from apis.reasons import Reason
-from apis.record import SHARED, Record
-from policy.plan.groups import group_refs
-from policy.ssa.payload import Desired
-from policy.tenancy import BY_NAMESPACE, WITH_TENANTS, Tenancy, TenantSource
+from copyhold.apis import capsule
+from copyhold.apis.copyhold.tenant import namespaces as selector_of
+from copyhold.apis.intent import Group, Intent, Query, ScopeKind
+from copyhold.apis.meta import Key
+from copyhold.apis.parts import is_shared_with_spec, is_single
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED, Record
+from copyhold.policy.plan.groups import group_refs
+from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.tenancy import BY_NAMESPACE, WITH_TENANTS, Tenancy, TenantSource
 
 
 class Trigger(StrEnum):

@@ -3,12 +3,18 @@
 from collections.abc import Callable, Collection
 from functools import cache
 
-from apis.intent import Intent, ScopeKind
-from apis.parts import is_single, item_key
-from apis.record import SHARED, Record
-from policy.kube.contents import has_data
-from policy.plan.producers.recorded import is_open_to_items, is_present, listed_producers, own_item_namespace, producers_of
-from policy.tenancy import WITH_TENANTS, Tenancy, Unit, covers, is_outside, matches, selects_tenant
+from copyhold.apis.intent import Intent, ScopeKind
+from copyhold.apis.parts import is_single, item_key
+from copyhold.apis.record import SHARED, Record
+from copyhold.policy.kube.contents import has_data
+from copyhold.policy.plan.producers.recorded import (
+    is_open_to_items,
+    is_present,
+    listed_producers,
+    own_item_namespace,
+    producers_of,
+)
+from copyhold.policy.tenancy import WITH_TENANTS, Tenancy, Unit, covers, is_outside, matches, selects_tenant
 
 
 def departures(intent: Intent, tenancy: Tenancy, reserved: frozenset[str]) -> Callable[[Record], bool]:

@@ -10,14 +10,14 @@ of such a unit keeps it.
 
 from collections.abc import Collection, Set
 
-from apis.intent import Intent, ScopeKind
-from apis.parts import is_several, is_single, item_key
-from apis.record import Record
-from apis.values import value_class
-from policy.kube.contents import Stake, has_data, stake_of
-from policy.plan.producers.departure import present_units
-from policy.plan.producers.failed_items import FailedItems
-from policy.plan.producers.recorded import (
+from copyhold.apis.intent import Intent, ScopeKind
+from copyhold.apis.parts import is_several, is_single, item_key
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.contents import Stake, has_data, stake_of
+from copyhold.policy.plan.producers.departure import present_units
+from copyhold.policy.plan.producers.failed_items import FailedItems
+from copyhold.policy.plan.producers.recorded import (
     Producer,
     is_open_to_items,
     is_present,
@@ -25,7 +25,7 @@ from policy.plan.producers.recorded import (
     names_its_item,
     producers_of,
 )
-from policy.tenancy import Tenancy
+from copyhold.policy.tenancy import Tenancy
 
 
 @value_class

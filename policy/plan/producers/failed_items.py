@@ -2,8 +2,8 @@
 
 from collections.abc import Set
 
-from apis.meta import Key
-from apis.parts import digest_of_item, is_single, item_key, listed_digests
+from copyhold.apis.meta import Key
+from copyhold.apis.parts import digest_of_item, is_single, item_key, listed_digests
 
 
 class FailedItems:

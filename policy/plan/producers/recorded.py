@@ -7,13 +7,13 @@ from collections import Counter
 from collections.abc import Set
 from typing import NamedTuple
 
-from apis.intent import Group, Intent, ScopeKind
-from apis.meta import split_api_version, text_at
-from apis.parts import MAX_LISTED, SEVERAL, digest_of_item, is_several, is_single, item_key, listed_digests
-from apis.record import SHARED, Record
-from policy.kube.contents import Stake, stake_of
-from policy.ssa.payload import Desired
-from policy.tenancy import BY_NAMESPACE, Unit
+from copyhold.apis.intent import Group, Intent, ScopeKind
+from copyhold.apis.meta import split_api_version, text_at
+from copyhold.apis.parts import MAX_LISTED, SEVERAL, digest_of_item, is_several, is_single, item_key, listed_digests
+from copyhold.apis.record import SHARED, Record
+from copyhold.policy.kube.contents import Stake, stake_of
+from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.tenancy import BY_NAMESPACE, Unit
 
 
 class Producer(NamedTuple):

@@ -3,12 +3,12 @@
 from collections.abc import Callable, Collection, Set
 from dataclasses import replace
 
-from apis.record import Record
-from policy.kube.contents import Stake, stake_of
-from policy.plan.producers.departure import present_units
-from policy.plan.producers.doubt import Failures
-from policy.plan.producers.recorded import Producer, as_sharers, is_shared, listed_producers, producers_of, unit_in
-from policy.ssa.payload import Desired
+from copyhold.apis.record import Record
+from copyhold.policy.kube.contents import Stake, stake_of
+from copyhold.policy.plan.producers.departure import present_units
+from copyhold.policy.plan.producers.doubt import Failures
+from copyhold.policy.plan.producers.recorded import Producer, as_sharers, is_shared, listed_producers, producers_of, unit_in
+from copyhold.policy.ssa.payload import Desired
 
 
 def failed_beside(failures: Failures, record: Record, target: Desired, rendering: Collection[Producer]) -> set[Producer]:

@@ -4,12 +4,12 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property, reduce
 
-from apis.intent import Group, Query
-from apis.meta import LINEAGE_PREFIX, MANAGED, Key, Manifest, Ref
-from policy.plan.decision import Item
-from policy.plan.groups import content_digest
-from policy.plan.messages.hints import Finding
-from policy.ssa.lineage import (
+from copyhold.apis.intent import Group, Query
+from copyhold.apis.meta import LINEAGE_PREFIX, MANAGED, Key, Manifest, Ref
+from copyhold.policy.plan.decision import Item
+from copyhold.policy.plan.groups import content_digest
+from copyhold.policy.plan.messages.hints import Finding
+from copyhold.policy.ssa.lineage import (
     NO_LINEAGE,
     Lineage,
     as_merged,
@@ -19,7 +19,7 @@ from policy.ssa.lineage import (
     parse_lineage,
     queries_among,
 )
-from policy.ssa.ownership import DATA_FIELDS, entry_of, summarize
+from copyhold.policy.ssa.ownership import DATA_FIELDS, entry_of, summarize
 
 
 @dataclass(frozen=True)

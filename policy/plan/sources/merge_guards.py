@@ -2,14 +2,14 @@
 
 from dataclasses import replace
 
-from apis.advice import advised
-from apis.intent import Creation, Intent
-from apis.problems import Blocked, Invalid, Problem
-from apis.reasons import Reason
-from policy.plan.decision import Item
-from policy.plan.messages.remedies import foreign
-from policy.ssa.lineage import as_merged, object_id
-from policy.ssa.payload import Desired
+from copyhold.apis.advice import advised
+from copyhold.apis.intent import Creation, Intent
+from copyhold.apis.problems import Blocked, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.decision import Item
+from copyhold.policy.plan.messages.remedies import foreign
+from copyhold.policy.ssa.lineage import as_merged, object_id
+from copyhold.policy.ssa.payload import Desired
 
 
 def guarded(item: Item, intent: Intent, manager: str) -> Item:

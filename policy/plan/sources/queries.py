@@ -3,10 +3,10 @@
 import re
 from collections.abc import Iterator
 
-from apis.intent import Group, Query
-from apis.problems import Invalid
-from apis.reasons import Reason
-from policy.plan.writing.apply_condition import identifiers
+from copyhold.apis.intent import Group, Query
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.writing.apply_condition import identifiers
 
 _STATUS = re.compile(r"(?<![\w.])item\.\??status\b")
 _CONTEXT = re.compile(r"(?<![\w.])context\.(\w+)\b(?!\()")

@@ -3,8 +3,8 @@
 from dataclasses import replace
 from typing import NamedTuple
 
-from apis.reasons import Reason
-from policy.plan.decision import Decision, Verb
+from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.decision import Decision, Verb
 
 REWRITES = 10
 """So many writes in a row are not delayed."""

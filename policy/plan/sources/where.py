@@ -3,11 +3,11 @@
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from apis.problems import Invalid
-from apis.reasons import Reason
-from policy import cel
-from policy.cel.operators import ABSENT_KEY
-from policy.plan.writing import apply_condition
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.policy import cel
+from copyhold.policy.cel.operators import ABSENT_KEY
+from copyhold.policy.plan.writing import apply_condition
 
 COMMON = ("item", "namespace", "tenant")
 _ALL = dict.fromkeys((*COMMON, "context", "each"), "dyn")

@@ -2,11 +2,11 @@
 
 from collections.abc import Callable
 
-from apis.meta import Manifest
-from apis.reasons import Reason
-from apis.values import value_class
-from policy.plan.decision import Decision, Owner, Verb
-from policy.ssa.payload import Desired, payload
+from copyhold.apis.meta import Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.policy.plan.decision import Decision, Owner, Verb
+from copyhold.policy.ssa.payload import Desired, payload
 
 
 @value_class

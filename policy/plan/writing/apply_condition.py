@@ -8,14 +8,14 @@ from datetime import datetime
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
-from apis.problems import Blocked, Invalid
-from apis.reasons import Reason
-from policy import cel
-from policy.cel.operators import ABSENT_KEY, OUTSIDE
-from policy.kube.nulls import without_nulls
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.policy import cel
+from copyhold.policy.cel.operators import ABSENT_KEY, OUTSIDE
+from copyhold.policy.kube.nulls import without_nulls
 
 if TYPE_CHECKING:  # importing the models would cost each render worker 12 MB
-    from apis.meta import Manifest
+    from copyhold.apis.meta import Manifest
 
 LONGEST = 4096  # characters, after trimming
 VARIABLES = {"object": "dyn", "now": "timestamp"}

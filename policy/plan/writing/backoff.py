@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from apis.problems import Blocked, Invalid, Problem, Stale, Unavailable
+from copyhold.apis.problems import Blocked, Invalid, Problem, Stale, Unavailable
 
 FORBIDDEN_CAP = 30.0
 UNAVAILABLE_CAP = 60.0

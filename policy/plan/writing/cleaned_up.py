@@ -7,12 +7,12 @@ namespace's UID. Unlike the payload digest, it does not change with the policy o
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 
-from apis.meta import FAIL_SAFE_PREFIX, Manifest, text_at
-from apis.reasons import Reason
-from apis.record import Record
-from policy.kube.jobs import JOB, Ending
-from policy.plan.decide import Decision, Verb
-from policy.ssa.payload import Desired, digest_of
+from copyhold.apis.meta import FAIL_SAFE_PREFIX, Manifest, text_at
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.policy.kube.jobs import JOB, Ending
+from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.ssa.payload import Desired, digest_of
 
 _AGAIN = "to run it again, change its manifest, such as an annotation"
 

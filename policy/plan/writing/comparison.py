@@ -1,12 +1,12 @@
 """Compares an object that a parent manages with its record and its desired state."""
 
-from apis.reasons import Reason
-from policy.plan.decision import Item, Owner
-from policy.plan.ownership.provenance import restored_origin
-from policy.ssa.dropped import has_dropped_keys
-from policy.ssa.lineage import is_outdated
-from policy.ssa.ownership import Holding, Live
-from policy.ssa.payload import Desired, digest_of
+from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.decision import Item, Owner
+from copyhold.policy.plan.ownership.provenance import restored_origin
+from copyhold.policy.ssa.dropped import has_dropped_keys
+from copyhold.policy.ssa.lineage import is_outdated
+from copyhold.policy.ssa.ownership import Holding, Live
+from copyhold.policy.ssa.payload import Desired, digest_of
 
 OLD_KEYS = "it has keys that are no longer rendered, and an edit of the Template removes them too"
 

@@ -1,10 +1,10 @@
 """Keeps a conflict that only an attempted write reveals, so that the write is not repeated in a loop."""
 
-from apis.reasons import Reason
-from apis.seen import ConflictBasis
-from policy.plan.decision import Decision, Item, Verb
-from policy.ssa.ownership import Live
-from policy.ssa.payload import Desired, digest_of
+from copyhold.apis.reasons import Reason
+from copyhold.apis.seen import ConflictBasis
+from copyhold.policy.plan.decision import Decision, Item, Verb
+from copyhold.policy.ssa.ownership import Live
+from copyhold.policy.ssa.payload import Desired, digest_of
 
 TRIED = frozenset({Reason.FIELD_TAKEN, Reason.CONTROLLER_TAKEN})
 """Conflicts that only an attempted write reveals. The write is retried when the object, the payload or `force` changes."""

@@ -2,9 +2,9 @@
 
 from dataclasses import replace
 
-from apis.reasons import Reason
-from policy.kube.jobs import JOB
-from policy.plan.decide import Decision, Verb
+from copyhold.apis.reasons import Reason
+from copyhold.policy.kube.jobs import JOB
+from copyhold.policy.plan.decide import Decision, Verb
 
 _ANEW = frozenset({Verb.CREATE, Verb.ADOPT})
 

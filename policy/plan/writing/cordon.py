@@ -1,11 +1,11 @@
 """Postpones the writes to namespaces that Capsule has cordoned, because its webhook would refuse them."""
 
-from apis import capsule
-from apis.kind import Parent
-from apis.problems import Blocked
-from apis.reasons import Reason
-from policy.plan.decide import Decision, Verb
-from policy.tenancy import Tenancy, TenantSource, labels_of, terminating
+from copyhold.apis import capsule
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.tenancy import Tenancy, TenantSource, labels_of, terminating
 
 
 def cordon(parent: Parent, namespace: str, world: Tenancy) -> Blocked | None:

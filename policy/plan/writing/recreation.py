@@ -2,16 +2,16 @@
 
 from collections.abc import Iterable
 
-from apis.advice import advised
-from apis.intent import Deletion, Identity
-from apis.meta import Manifest, text_at
-from apis.problems import Blocked, Invalid, Rejected
-from apis.reasons import Reason
-from policy.account import groups_of
-from policy.kube.cluster_objects import belongs_to_cluster
-from policy.kube.contents import is_binding, is_stateless, keeps_claims
-from policy.plan.decision import Decision, Owner
-from policy.plan.messages.failures import some
+from copyhold.apis.advice import advised
+from copyhold.apis.intent import Deletion, Identity
+from copyhold.apis.meta import Manifest, text_at
+from copyhold.apis.problems import Blocked, Invalid, Rejected
+from copyhold.apis.reasons import Reason
+from copyhold.policy.account import groups_of
+from copyhold.policy.kube.cluster_objects import belongs_to_cluster
+from copyhold.policy.kube.contents import is_binding, is_stateless, keeps_claims
+from copyhold.policy.plan.decision import Decision, Owner
+from copyhold.policy.plan.messages.failures import some
 
 
 def may_recreate(decision: Decision, owner: Owner) -> bool:

@@ -3,14 +3,14 @@
 from collections.abc import Collection
 from typing import Any
 
-from apis.advice import advised
-from apis.meta import Manifest
-from apis.problems import REVERT, Rejected
-from policy.plan.decide import Decision, Owner
-from policy.plan.messages.remedies import RENAME
-from policy.plan.ownership.takeovers import was_taken
-from policy.plan.writing.recreation import changes_role, is_orphaning, may_recreate, replaces_data
-from policy.ssa.entries import (
+from copyhold.apis.advice import advised
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import REVERT, Rejected
+from copyhold.policy.plan.decide import Decision, Owner
+from copyhold.policy.plan.messages.remedies import RENAME
+from copyhold.policy.plan.ownership.takeovers import was_taken
+from copyhold.policy.plan.writing.recreation import changes_role, is_orphaning, may_recreate, replaces_data
+from copyhold.policy.ssa.entries import (
     UNKNOWN,
     below,
     entries_of,
@@ -22,9 +22,9 @@ from policy.ssa.entries import (
     with_disowned,
     with_owned,
 )
-from policy.ssa.fields import at, steps
-from policy.ssa.ownership import entry_of, is_item
-from policy.ssa.transfer import has_field
+from copyhold.policy.ssa.fields import at, steps
+from copyhold.policy.ssa.ownership import entry_of, is_item
+from copyhold.policy.ssa.transfer import has_field
 
 
 def leftovers(decision: Decision, problem: Rejected) -> frozenset[str]:

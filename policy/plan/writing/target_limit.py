@@ -1,11 +1,11 @@
 """Stops the new targets of a Tenant that has reached its limit. Existing targets are still updated and repaired."""
 
-from apis.advice import advised
-from apis.problems import Blocked, Problem
-from apis.reasons import Reason
-from policy.plan.decision import Decision
-from policy.plan.order import Plan
-from policy.record_index import RecordIndex
+from copyhold.apis.advice import advised
+from copyhold.apis.problems import Blocked, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.decision import Decision
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.record_index import RecordIndex
 
 
 def admitted(records: RecordIndex) -> int:

@@ -12,24 +12,24 @@ from dataclasses import replace
 from itertools import product
 from typing import Any
 
-from apis.meta import GROUP, LISTS_PREFIX, Manifest, text_at
-from apis.problems import Conflict
-from apis.reasons import Reason
-from policy.kube import velero
-from policy.plan.decide import Decision, Owner, Verb
-from policy.plan.hooks import hooks_of
-from policy.plan.writing.apply_body import PreparedApply, to_apply
-from policy.ssa.dropped import unshared
-from policy.ssa.entries import UNKNOWN, Entries, entries_patch, pinned, with_entries, with_rebuilt_entry
-from policy.ssa.field_sets import as_tree, fields_of
-from policy.ssa.ignore_fields import ignoring
-from policy.ssa.merge_lists import Lists, Member, atomic_lists, is_owned_whole_by_others, lists_in, merged, unmerge_patch
-from policy.ssa.ownership import controller_of, entry_of, extract, without_owner
-from policy.ssa.paths import parse
-from policy.ssa.payload import SERVER_SET, Desired, is_mark, payload
-from policy.ssa.retention import Retention
-from policy.ssa.simulate import same
-from policy.ssa.writers import WIPED
+from copyhold.apis.meta import GROUP, LISTS_PREFIX, Manifest, text_at
+from copyhold.apis.problems import Conflict
+from copyhold.apis.reasons import Reason
+from copyhold.policy.kube import velero
+from copyhold.policy.plan.decide import Decision, Owner, Verb
+from copyhold.policy.plan.hooks import hooks_of
+from copyhold.policy.plan.writing.apply_body import PreparedApply, to_apply
+from copyhold.policy.ssa.dropped import unshared
+from copyhold.policy.ssa.entries import UNKNOWN, Entries, entries_patch, pinned, with_entries, with_rebuilt_entry
+from copyhold.policy.ssa.field_sets import as_tree, fields_of
+from copyhold.policy.ssa.ignore_fields import ignoring
+from copyhold.policy.ssa.merge_lists import Lists, Member, atomic_lists, is_owned_whole_by_others, lists_in, merged, unmerge_patch
+from copyhold.policy.ssa.ownership import controller_of, entry_of, extract, without_owner
+from copyhold.policy.ssa.paths import parse
+from copyhold.policy.ssa.payload import SERVER_SET, Desired, is_mark, payload
+from copyhold.policy.ssa.retention import Retention
+from copyhold.policy.ssa.simulate import same
+from copyhold.policy.ssa.writers import WIPED
 
 
 def needs_live_object(decision: Decision) -> bool:

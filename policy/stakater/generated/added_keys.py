@@ -3,17 +3,25 @@
 from collections.abc import Mapping
 from typing import Any
 
-from apis.meta import Key, Manifest
-from apis.problems import Blocked
-from apis.reasons import Reason
-from apis.values import value_class
-from policy.ssa.masking import is_secret
-from policy.ssa.ownership import entry_of, extract
-from policy.ssa.paths import FieldPath
-from policy.stakater.generated.changes import KeptFields
-from policy.stakater.generated.existing import LiveValues, is_applied
-from policy.stakater.generated.fields import Objects, RenderedObject, changed_paths, keep_values, key_of, only, values_from
-from policy.stakater.generated.values import Path, decoded
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.policy.ssa.masking import is_secret
+from copyhold.policy.ssa.ownership import entry_of, extract
+from copyhold.policy.ssa.paths import FieldPath
+from copyhold.policy.stakater.generated.changes import KeptFields
+from copyhold.policy.stakater.generated.existing import LiveValues, is_applied
+from copyhold.policy.stakater.generated.fields import (
+    Objects,
+    RenderedObject,
+    changed_paths,
+    keep_values,
+    key_of,
+    only,
+    values_from,
+)
+from copyhold.policy.stakater.generated.values import Path, decoded
 
 
 @value_class

@@ -12,10 +12,10 @@ from collections.abc import Iterable, Sequence, Set
 from dataclasses import replace
 from enum import Enum, auto
 
-from apis.meta import Key, Ref
-from apis.values import value_class
-from policy.ssa.paths import FieldPath
-from policy.stakater.generated.fields import (
+from copyhold.apis.meta import Key, Ref
+from copyhold.apis.values import value_class
+from copyhold.policy.ssa.paths import FieldPath
+from copyhold.policy.stakater.generated.fields import (
     GeneratedField,
     Objects,
     changed_paths,
@@ -25,7 +25,7 @@ from policy.stakater.generated.fields import (
     values_from,
     with_fields_of,
 )
-from policy.stakater.generated.stored import Basis, StoredRendering
+from copyhold.policy.stakater.generated.stored import Basis, StoredRendering
 
 
 class BasisChange(Enum):

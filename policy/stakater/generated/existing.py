@@ -3,22 +3,22 @@
 from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime
 
-from apis.instance_keys import INSTANCE_REF
-from apis.kind import Parent
-from apis.meta import Key, Manifest, text_at
-from apis.problems import Blocked
-from apis.reasons import Reason
-from apis.record import Record
-from apis.values import value_class
-from policy.kube.velero import RESTORE_LABEL
-from policy.ssa.masking import is_secret
-from policy.ssa.ownership import entry_of, extract, may_exist, observe
-from policy.ssa.payload import LAST_APPLIED, normalise
-from policy.stakater.generated.fields import Objects, RenderedObject, changed_paths, keep_values, key_of, values_from
-from policy.stakater.generated.preserved import with_dropped_keys
-from policy.stakater.generated.status import MAX_NAMED
-from policy.stakater.generated.stored import StoredRendering
-from policy.stakater.restored_instances import earlier_instance
+from copyhold.apis.instance_keys import INSTANCE_REF
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest, text_at
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.velero import RESTORE_LABEL
+from copyhold.policy.ssa.masking import is_secret
+from copyhold.policy.ssa.ownership import entry_of, extract, may_exist, observe
+from copyhold.policy.ssa.payload import LAST_APPLIED, normalise
+from copyhold.policy.stakater.generated.fields import Objects, RenderedObject, changed_paths, keep_values, key_of, values_from
+from copyhold.policy.stakater.generated.preserved import with_dropped_keys
+from copyhold.policy.stakater.generated.status import MAX_NAMED
+from copyhold.policy.stakater.generated.stored import StoredRendering
+from copyhold.policy.stakater.restored_instances import earlier_instance
 
 _TOKEN_TYPE = "kubernetes.io/service-account-token"  # noqa: S105 - the type of a Secret
 

@@ -11,13 +11,13 @@ from dataclasses import replace
 from itertools import islice
 from typing import Any, NamedTuple
 
-from apis.meta import Key, Manifest, Ref
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.values import value_class
-from policy.ssa.masking import is_secret
-from policy.stakater.generated.texts import Substitution, generated_words, split, with_earlier_words
-from policy.stakater.generated.values import Path, decoded, differences, values_at, with_values
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.policy.ssa.masking import is_secret
+from copyhold.policy.stakater.generated.texts import Substitution, generated_words, split, with_earlier_words
+from copyhold.policy.stakater.generated.values import Path, decoded, differences, values_at, with_values
 
 NAME: Path = ("metadata", "name")
 

@@ -5,9 +5,9 @@ Such a password no longer follows the chart's values, so a restore must keep it 
 
 from dataclasses import replace
 
-from apis.meta import Manifest
-from policy.ssa.masking import is_secret
-from policy.stakater.generated.fields import (
+from copyhold.apis.meta import Manifest
+from copyhold.policy.ssa.masking import is_secret
+from copyhold.policy.stakater.generated.fields import (
     GeneratedField,
     Objects,
     RenderedObject,
@@ -17,7 +17,7 @@ from policy.stakater.generated.fields import (
     set_values,
     values_from,
 )
-from policy.stakater.generated.values import Path, decoded, with_values
+from copyhold.policy.stakater.generated.values import Path, decoded, with_values
 
 
 def _fixed_keys(item: RenderedObject) -> list[Path]:

@@ -2,14 +2,14 @@
 
 from collections.abc import Collection
 
-from apis.kind import Parent
-from apis.meta import ROTATE_GENERATED, Manifest, Ref
-from apis.reasons import Reason
-from policy.ssa.masking import is_secret
-from policy.ssa.paths import FieldPath
-from policy.stakater.generated.fields import Objects, RenderedObject
-from policy.stakater.generated.values import Path
-from policy.upgrade.renderings import STORED
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import ROTATE_GENERATED, Manifest, Ref
+from copyhold.apis.reasons import Reason
+from copyhold.policy.ssa.masking import is_secret
+from copyhold.policy.ssa.paths import FieldPath
+from copyhold.policy.stakater.generated.fields import Objects, RenderedObject
+from copyhold.policy.stakater.generated.values import Path
+from copyhold.policy.upgrade.renderings import STORED
 
 MAX_NAMED = 5
 """The number of fields that a warning names."""

@@ -7,13 +7,13 @@ from typing import Any
 
 import orjson
 
-from apis.meta import Ref
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.values import value_class
-from policy.kube.capabilities import Capabilities, ServedKind
-from policy.stakater.generated.fields import GeneratedField, Objects, RenderedObject
-from policy.upgrade.renderings import current_rendering
+from copyhold.apis.meta import Ref
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.capabilities import Capabilities, ServedKind
+from copyhold.policy.stakater.generated.fields import GeneratedField, Objects, RenderedObject
+from copyhold.policy.upgrade.renderings import current_rendering
 
 MAX_BYTES = 1_000_000
 """The size of an encoded rendering that still fits into a Secret."""

@@ -4,9 +4,9 @@ import re
 from base64 import b64decode
 from typing import Any
 
-from apis.problems import Invalid
-from apis.reasons import Reason
-from policy.stakater.generated.values import encode
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.policy.stakater.generated.values import encode
 
 MIN_SEARCHED_LENGTH = 8
 """A shorter value is not searched in other fields, because it could be there by chance."""

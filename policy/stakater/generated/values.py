@@ -4,8 +4,8 @@ from base64 import b64decode, b64encode
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from apis.meta import Manifest
-from policy.ssa.masking import is_secret
+from copyhold.apis.meta import Manifest
+from copyhold.policy.ssa.masking import is_secret
 
 Path = tuple[str | int, ...]
 """Keys of maps and entries of lists. An entry is addressed by its `name` if it can be, because other clients add entries."""

@@ -3,17 +3,17 @@
 from collections.abc import Collection
 from dataclasses import field, replace
 
-from apis.meta import KEEP_GENERATED, ROTATE_GENERATED, Key, Manifest, Ref, text_at
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.values import value_class
-from policy.kube.contents import grants_access, is_binding
-from policy.plan.messages.failures import some
-from policy.ssa.masking import is_secret
-from policy.stakater.generated.changes import KeptFields, after_edit
-from policy.stakater.generated.fields import Objects, RenderedObject, changed_paths, key_of
-from policy.stakater.generated.status import MAX_NAME_LENGTH, MAX_NAMED, field_names
-from policy.stakater.generated.stored import StoredRendering
+from copyhold.apis.meta import KEEP_GENERATED, ROTATE_GENERATED, Key, Manifest, Ref, text_at
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.contents import grants_access, is_binding
+from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.ssa.masking import is_secret
+from copyhold.policy.stakater.generated.changes import KeptFields, after_edit
+from copyhold.policy.stakater.generated.fields import Objects, RenderedObject, changed_paths, key_of
+from copyhold.policy.stakater.generated.status import MAX_NAME_LENGTH, MAX_NAMED, field_names
+from copyhold.policy.stakater.generated.stored import StoredRendering
 
 _Subject = tuple[str, str, str]
 

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from apis.meta import Manifest
+from copyhold.apis.meta import Manifest
 from tests.apis.mistakes import Mistake
 from tests.apis.objects import GONE, changed
 from tests.apis.stakater.objects import chart, cluster_instance, instance, template, v2_instance, v2_template

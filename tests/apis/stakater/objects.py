@@ -5,7 +5,7 @@ from typing import Any
 
 import yaml
 
-from apis.meta import Manifest
+from copyhold.apis.meta import Manifest
 
 V1 = "templates.stakater.com/v1alpha1"
 LEGACY = "tenantoperator.stakater.com/v1alpha1"

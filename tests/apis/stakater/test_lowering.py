@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.intent import (
+from copyhold.apis.intent import (
     Creation,
     Deletion,
     Family,
@@ -16,9 +16,9 @@ from apis.intent import (
     Scope,
     ScopeKind,
 )
-from apis.kind import EVERY, NATIVE, Kind, Parent, find, kinds, parents
-from apis.meta import Manifest, Ref, split_api_version
-from apis.selector import Requirement, Selector
+from copyhold.apis.kind import EVERY, NATIVE, Kind, Parent, find, kinds, parents
+from copyhold.apis.meta import Manifest, Ref, split_api_version
+from copyhold.apis.selector import Requirement, Selector
 from tests.apis.stakater.objects import LEGACY, V1, V2, cluster_instance, instance, v2_instance
 
 TAKING = Policy(creation=Creation.MERGE, protect=False, force=True, deletion=Deletion.REMOVE)

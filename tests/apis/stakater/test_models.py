@@ -6,11 +6,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.kind import Kind, Parent, find
-from apis.meta import Manifest, split_api_version
-from apis.problems import Invalid
-from apis.stakater.v2template import Mode
-from apis.stakater.value import text
+from copyhold.apis.kind import Kind, Parent, find
+from copyhold.apis.meta import Manifest, split_api_version
+from copyhold.apis.problems import Invalid
+from copyhold.apis.stakater.v2template import Mode
+from copyhold.apis.stakater.value import text
 from tests.apis.mistakes import Mistake
 from tests.apis.stakater.mistakes import MISTAKES
 from tests.apis.stakater.objects import PUBLISHED, V2, cluster_instance, instance, template, v2_instance, v2_template

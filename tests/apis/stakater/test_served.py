@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-from apis.kind import Kind
-from apis.meta import Manifest
+from copyhold.apis.kind import Kind
+from copyhold.apis.meta import Manifest
 from tests.apis.mistakes import Mistake
 from tests.apis.objects import changed
 from tests.apis.stakater.mistakes import MISTAKES, SECRET

@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 
-from apis.crd import crd
-from apis.kind import Kind
-from apis.stakater import v2template, v2templateinstance
+from copyhold.apis.crd import crd
+from copyhold.apis.kind import Kind
+from copyhold.apis.stakater import v2template, v2templateinstance
 
 
 def fields(names: str = "", **nested: dict[str, Any]) -> dict[str, Any]:

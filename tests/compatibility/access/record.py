@@ -3,7 +3,7 @@
 from functools import partial
 from pathlib import Path
 
-from apis.meta import FAIL_SAFE_PREFIX
+from copyhold.apis.meta import FAIL_SAFE_PREFIX
 from tests.compatibility.changes.record import FORMS, create_parent, parent
 from tests.compatibility.controller import controller, load
 from tests.compatibility.folder import run_permit
@@ -91,4 +91,4 @@ def _fill(api: Api, kubeconfig: Path) -> None:
 
 def record_access(archive: Path) -> None:
     """Write the archive with the code of this checkout."""
-    record(archive, _fill, "manager.embedded")
+    record(archive, _fill, "copyhold.manager.embedded")

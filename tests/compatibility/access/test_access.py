@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from manager.app.inprocess import rest
-from policy.inventory.items import records_of
-from policy.inventory.shards import Shard, decode
+from copyhold.manager.app.inprocess import rest
+from copyhold.policy.inventory.items import records_of
+from copyhold.policy.inventory.shards import Shard, decode
 from tests.compatibility.access.record import FAIL_SAFE, SPACES, item, job_of, member_label, shared_by_namespaces
 from tests.compatibility.changes.record import FORMS, parent
 from tests.compatibility.folder import name, unpack

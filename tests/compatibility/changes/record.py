@@ -3,7 +3,7 @@
 from functools import partial
 from pathlib import Path
 
-from policy.inventory.layout import INLINE
+from copyhold.policy.inventory.layout import INLINE
 from tests.compatibility.controller import controller, load
 from tests.compatibility.features.record import change, wait_for
 from tests.compatibility.record_data import NAMESPACE, is_ready, record
@@ -73,4 +73,4 @@ def _fill(api: Api, kubeconfig: Path) -> None:
 
 def record_changes(archive: Path) -> None:
     """Write the archive with the code of this checkout."""
-    record(archive, _fill, "manager.embedded")
+    record(archive, _fill, "copyhold.manager.embedded")

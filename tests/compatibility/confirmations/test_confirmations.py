@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from apis.meta import CONFIRM_PRUNE
+from copyhold.apis.meta import CONFIRM_PRUNE
 from tests.compatibility.confirmations.recorded import (
     GRANTED,
     OFFER,

@@ -10,10 +10,10 @@ from functools import partial
 
 import pytest
 
-from apis.meta import RESUME_ROLLOUT
-from manager.app.inprocess import rest
-from manager.permits.notifications.notifier import Notifier
-from manager.telemetry.metrics import Metrics
+from copyhold.apis.meta import RESUME_ROLLOUT
+from copyhold.manager.app.inprocess import rest
+from copyhold.manager.permits.notifications.notifier import Notifier
+from copyhold.manager.telemetry.metrics import Metrics
 from tests.compatibility.controller import RECEIVER
 from tests.compatibility.features.record import (
     BUILDER,

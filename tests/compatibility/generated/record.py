@@ -100,4 +100,4 @@ def record_generated(archive: Path) -> None:
     packed = chart(CHART["name"], CHART["version"], templates=templates)
     archive.with_name(CHART_FILE).write_bytes(packed)
     with chart_repository(packed) as url:
-        record(archive, partial(_fill, url), "manager.embedded")
+        record(archive, partial(_fill, url), "copyhold.manager.embedded")

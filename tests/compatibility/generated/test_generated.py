@@ -7,8 +7,8 @@ from functools import partial
 
 import pytest
 
-from manager.app.inprocess import rest
-from manager.render.helm import archives
+from copyhold.manager.app.inprocess import rest
+from copyhold.manager.render.helm import archives
 from tests.compatibility.folder import SETTINGS, name, open_archive, unpack
 from tests.compatibility.generated.record import CHART_FILE, INSTANCES, chart_repository
 from tests.compatibility.record_data import is_ready
@@ -83,7 +83,7 @@ async def test_an_upgrade_and_a_restart_change_no_target(recording, tmp_path, he
     """The chart prints the version of Kubernetes, so the cluster keeps the recorded one."""
     stored, _ = unpack(recording, tmp_path / "stored")
     (printed,) = (each["data"]["version"] for each in stored if name(each) == "ConfigMap solar-dev/chart-v1-cluster")
-    monkeypatch.setattr("manager.embedded.apiserver.discovery.VERSION", printed.removeprefix("v").rpartition(".")[0])
+    monkeypatch.setattr("copyhold.manager.embedded.apiserver.discovery.VERSION", printed.removeprefix("v").rpartition(".")[0])
     async with open_archive(recording, tmp_path) as opened:
         if recording.parent.name == "0.3.0":
             expect_version_of_helm(opened.stored)

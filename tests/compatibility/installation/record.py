@@ -81,4 +81,4 @@ def _fill(api: Api, kubeconfig: Path) -> None:
 
 def record_installation(archive: Path) -> None:
     """Write the archive with the code of this checkout."""
-    record(archive, _fill, "manager.embedded")
+    record(archive, _fill, "copyhold.manager.embedded")

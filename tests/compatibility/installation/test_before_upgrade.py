@@ -7,7 +7,7 @@ import pytest
 from anyio.from_thread import start_blocking_portal
 from click.testing import CliRunner
 
-from manager.cli.commands import main
+from copyhold.manager.cli.commands import main
 from tests.compatibility.confirmations.recorded import parent
 from tests.compatibility.folder import open_archive
 from tests.compatibility.recordings import HERE

@@ -16,7 +16,7 @@ from typing import Any
 from click.testing import CliRunner
 
 import copyhold.testing
-from manager.cli.commands import main
+from copyhold.manager.cli.commands import main
 from tests.compatibility.controller import RECEIVER, connect, controller, load
 from tests.compatibility.features.record import is_reported
 from tests.compatibility.folder import run_permit

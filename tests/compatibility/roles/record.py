@@ -4,7 +4,7 @@ from pathlib import Path
 
 from click.testing import CliRunner
 
-from manager.cli.commands import main
+from copyhold.manager.cli.commands import main
 from tests.compatibility.controller import load
 from tests.compatibility.folder import run_permit
 from tests.compatibility.record_data import NAMESPACE, permit, reaches, record
@@ -46,4 +46,4 @@ def _fill(api: Api, kubeconfig: Path) -> None:
 
 def record_roles(archive: Path) -> None:
     """Write the archive with the code of this checkout."""
-    record(archive, _fill, "manager.cli", "up", "--may-impersonate=*/*")
+    record(archive, _fill, "copyhold", "up", "--may-impersonate=*/*")

@@ -6,10 +6,10 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from apis.meta import ACCOUNTS_NAMESPACE
-from manager.app.inprocess import rest
-from manager.cli.commands import main
-from policy.rbac.generated import ENDS_WITH_PARENT
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE
+from copyhold.manager.app.inprocess import rest
+from copyhold.manager.cli.commands import main
+from copyhold.policy.rbac.generated import ENDS_WITH_PARENT
 from tests.compatibility.folder import name, unpack
 from tests.compatibility.record_data import is_ready, permit, reaches
 from tests.compatibility.recordings import each_release

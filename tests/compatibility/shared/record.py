@@ -67,4 +67,4 @@ def _fill(api: Api, kubeconfig: Path) -> None:
 
 
 if __name__ == "__main__":
-    record(ARCHIVE, _fill, "manager.embedded")
+    record(ARCHIVE, _fill, "copyhold.manager.embedded")

@@ -2,7 +2,7 @@
 
 import pytest
 
-from manager.admission.protection import NAME as PROTECTION
+from copyhold.manager.admission.protection import NAME as PROTECTION
 from tests.compatibility.folder import name
 from tests.compatibility.record_data import NAMESPACE, is_ready
 from tests.compatibility.shared.record import ARCHIVE, PLATFORM, TARGETS, team

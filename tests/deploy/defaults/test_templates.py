@@ -2,8 +2,8 @@
 
 import pytest
 
-from apis.meta import KEEP_GENERATED
-from apis.stakater import V1, V2, V2_VERSION, VERSION
+from copyhold.apis.meta import KEEP_GENERATED
+from copyhold.apis.stakater import V1, V2, V2_VERSION, VERSION
 from tests.support.api import eventually, ref
 from tests.support.deploy.installation import Installation
 from tests.support.docs.production import production_cluster

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from apis.meta import Manifest
+from copyhold.apis.meta import Manifest
 from tests.manager.admission.actors import Bench
 from tests.support.api import Api
 

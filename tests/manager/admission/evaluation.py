@@ -3,20 +3,20 @@
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from apis.copyhold.tenant import KIND as TENANT
-from apis.meta import Manifest
-from manager.admission.policies import AdmissionPolicy
-from manager.apimachinery.meta.attributes import User
-from manager.apimachinery.meta.served import Served
-from manager.apimachinery.meta.status import StatusError
-from manager.apimachinery.policies.matching import Matched
-from manager.apimachinery.policies.policy import compile_policy, holds
-from manager.apimachinery.policies.request import Operation, VersionedKind, VersionedResource
-from manager.apimachinery.policies.variables import questions, values
-from manager.embedded.auth.rbac import CLUSTER_ROLE_BINDINGS, CLUSTER_ROLES, RbacAuthorizer
-from manager.embedded.policies import AdmissionRequest, Policies
-from manager.embedded.policies.policies import BINDINGS, POLICIES
-from manager.embedded.storage.store import StoreKey
+from copyhold.apis.copyhold.tenant import KIND as TENANT
+from copyhold.apis.meta import Manifest
+from copyhold.manager.admission.policies import AdmissionPolicy
+from copyhold.manager.apimachinery.meta.attributes import User
+from copyhold.manager.apimachinery.meta.served import Served
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.apimachinery.policies.matching import Matched
+from copyhold.manager.apimachinery.policies.policy import compile_policy, holds
+from copyhold.manager.apimachinery.policies.request import Operation, VersionedKind, VersionedResource
+from copyhold.manager.apimachinery.policies.variables import questions, values
+from copyhold.manager.embedded.auth.rbac import CLUSTER_ROLE_BINDINGS, CLUSTER_ROLES, RbacAuthorizer
+from copyhold.manager.embedded.policies import AdmissionRequest, Policies
+from copyhold.manager.embedded.policies.policies import BINDINGS, POLICIES
+from copyhold.manager.embedded.storage.store import StoreKey
 
 TENANTS = Served(TENANT.group, TENANT.version, TENANT.kind, TENANT.plural, namespaced=False)
 

@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from apis.meta import (
+from copyhold.apis.meta import (
     ACCOUNT_PREFIX,
     GROUP,
     MANAGED,
@@ -14,8 +14,8 @@ from apis.meta import (
     TARGET_PREFIX,
     Manifest,
 )
-from manager.apimachinery.meta.attributes import User
-from manager.apimachinery.policies.request import AdmissionRequest, VersionedKind
+from copyhold.manager.apimachinery.meta.attributes import User
+from copyhold.manager.apimachinery.policies.request import AdmissionRequest, VersionedKind
 from tests.manager.admission.evaluation import Stored, request
 
 SPACE, TERMINATING, PLATFORM_SPACE = "space", "going", "platform-system"

@@ -5,7 +5,7 @@ An allowed request passes all rules. A refused request fails only the rule that 
 
 from dataclasses import replace
 
-from apis.meta import (
+from copyhold.apis.meta import (
     ACCOUNT_PREFIX,
     ACTIVE_UNTIL_PREFIX,
     FAIL_SAFE_PREFIX,
@@ -17,9 +17,9 @@ from apis.meta import (
     PROTECTED,
     TARGET_PREFIX,
 )
-from manager.apimachinery.policies.request import AdmissionRequest
-from policy.kube.velero import FIELD_MANAGER, RESTORE_LABEL
-from policy.ssa.entries import PATCHER
+from copyhold.manager.apimachinery.policies.request import AdmissionRequest
+from copyhold.policy.kube.velero import FIELD_MANAGER, RESTORE_LABEL
+from copyhold.policy.ssa.entries import PATCHER
 from tests.manager.admission.protection_requests import (
     ADMINISTRATOR,
     DELETER,

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from apis.meta import GROUP, PARENT_EXTRA
-from manager.admission.permits import accounts
+from copyhold.apis.meta import GROUP, PARENT_EXTRA
+from copyhold.manager.admission.permits import accounts
 from tests.support.api import Api, Manifest, Reply, eventually, ref
 from tests.support.names import fresh
 from tests.support.policies import refused

@@ -5,10 +5,10 @@ from functools import partial
 
 import pytest
 
-from apis.meta import ACCOUNTS_LABEL, ACCOUNTS_NAMESPACE, RBAC, TENANT_LABEL
-from manager.admission.accounts_namespace import NAME, accounts_namespace
-from manager.admission.policies import NAMESPACE_NAME
-from policy.accounts_namespace import TENANT_LABELS, namespace_manifest
+from copyhold.apis.meta import ACCOUNTS_LABEL, ACCOUNTS_NAMESPACE, RBAC, TENANT_LABEL
+from copyhold.manager.admission.accounts_namespace import NAME, accounts_namespace
+from copyhold.manager.admission.policies import NAMESPACE_NAME
+from copyhold.policy.accounts_namespace import TENANT_LABELS, namespace_manifest
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.embedded import beside

@@ -15,8 +15,8 @@ from cryptography import x509
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from apis.problems import Invalid
-from manager.admission.certificates import (
+from copyhold.apis.problems import Invalid
+from copyhold.manager.admission.certificates import (
     CA_LIFETIME,
     CA_RENEWED,
     LIFETIME,
@@ -29,11 +29,11 @@ from manager.admission.certificates import (
     SecretCertificates,
     renew,
 )
-from manager.admission.server import Server
-from manager.app.connect import endpoint
-from manager.kube.client import ApiCluster
-from manager.transport.client import Client
-from manager.transport.pki import authority, issue
+from copyhold.manager.admission.server import Server
+from copyhold.manager.app.connect import endpoint
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.pki import authority, issue
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, ref
 

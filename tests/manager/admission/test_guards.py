@@ -4,9 +4,9 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from apis.meta import FINALIZER, GROUP, TENANT_LABEL
-from apis.selector import Requirement, Selector
-from manager.admission.guards import accounts
+from copyhold.apis.meta import FINALIZER, GROUP, TENANT_LABEL
+from copyhold.apis.selector import Requirement, Selector
+from copyhold.manager.admission.guards import accounts
 from tests.manager.admission.actors import RBAC
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.manager.people import BASIC, Person, new_namespace, rule

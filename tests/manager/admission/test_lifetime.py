@@ -6,13 +6,13 @@ from pathlib import Path
 
 import pytest
 
-from apis.intent import Family
-from apis.kind import EVERY, kinds
-from apis.meta import GROUP
-from manager.admission.policies import API_VERSION, BINDING, MUTATING, POLICY, SELECTOR, VALIDATING
-from manager.admission.sync import policies
-from manager.admission.webhooks import Url, WebhookScope, WebhookSelection, configuration, webhook
-from manager.stakater.admission.hooks import configurations
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import EVERY, kinds
+from copyhold.apis.meta import GROUP
+from copyhold.manager.admission.policies import API_VERSION, BINDING, MUTATING, POLICY, SELECTOR, VALIDATING
+from copyhold.manager.admission.sync import policies
+from copyhold.manager.admission.webhooks import Url, WebhookScope, WebhookSelection, configuration, webhook
+from copyhold.manager.stakater.admission.hooks import configurations
 from tests.realserver.access import Access
 from tests.support.api import Api, eventually, ref
 from tests.support.controller_rbac import NAMESPACE

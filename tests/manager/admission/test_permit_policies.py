@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from apis.meta import FINALIZER, GROUP, PARENT_EXTRA
-from manager.admission.permits import changes, deletion
+from copyhold.apis.meta import FINALIZER, GROUP, PARENT_EXTRA
+from copyhold.manager.admission.permits import changes, deletion
 from tests.manager.admission.actors import RBAC
 from tests.support.api import Api, Manifest, Reply, eventually, ref
 from tests.support.names import fresh

@@ -3,7 +3,7 @@
 import pytest
 from click.testing import CliRunner
 
-from manager.cli.commands import main
+from copyhold.manager.cli.commands import main
 from tests.support.api import eventually, ref
 from tests.support.embedded import beside
 from tests.support.policies import refused

@@ -7,19 +7,19 @@ from typing import Any
 import pytest
 from structlog.testing import capture_logs
 
-from apis.kind import EVERY
-from apis.meta import Manifest
-from apis.problems import Blocked, Stale
-from apis.reasons import Reason
-from manager.admission import webhooks
-from manager.admission.policies import API_VERSION, MUTATING, VALIDATING
-from manager.admission.serve import REFUSED
-from manager.admission.webhooks import Url, WebhookScope, WebhookSelection
-from manager.app.connect import endpoint
-from manager.kube.client import ApiCluster
-from manager.stakater.admission.hooks import configurations
-from manager.transport.client import Client
-from policy.kube.platform_selectors import AKS_DISABLED, AKS_MANAGER
+from copyhold.apis.kind import EVERY
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.manager.admission import webhooks
+from copyhold.manager.admission.policies import API_VERSION, MUTATING, VALIDATING
+from copyhold.manager.admission.serve import REFUSED
+from copyhold.manager.admission.webhooks import Url, WebhookScope, WebhookSelection
+from copyhold.manager.app.connect import endpoint
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.stakater.admission.hooks import configurations
+from copyhold.manager.transport.client import Client
+from copyhold.policy.kube.platform_selectors import AKS_DISABLED, AKS_MANAGER
 from tests.realserver.access import Access
 from tests.support.api import Api, ref
 from tests.support.manager.admission_server import serve, until

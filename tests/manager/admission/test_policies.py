@@ -4,9 +4,18 @@ from collections.abc import Callable
 
 import pytest
 
-from apis.kind import EVERY, NATIVE
-from manager.admission.policies import BINDING, IS_MANAGER, LABELS, NOT_SYSTEM, POLICY, AdmissionPolicy, ResourceRule, Validation
-from manager.admission.sync import manifests, policies
+from copyhold.apis.kind import EVERY, NATIVE
+from copyhold.manager.admission.policies import (
+    BINDING,
+    IS_MANAGER,
+    LABELS,
+    NOT_SYSTEM,
+    POLICY,
+    AdmissionPolicy,
+    ResourceRule,
+    Validation,
+)
+from copyhold.manager.admission.sync import manifests, policies
 from tests.support.api import Api, Manifest
 from tests.support.policies import MANAGER_NAMESPACE
 

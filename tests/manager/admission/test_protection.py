@@ -6,7 +6,7 @@ from functools import partial
 
 import pytest
 
-from apis.meta import (
+from copyhold.apis.meta import (
     ACCOUNT_PREFIX,
     ACTIVE_UNTIL_PREFIX,
     MANAGED,
@@ -17,7 +17,7 @@ from apis.meta import (
     RESTRICTED,
     TARGET_PREFIX,
 )
-from manager.admission.protection import NAME, protection
+from copyhold.manager.admission.protection import NAME, protection
 from tests.manager.admission.actors import Bench, field_manager, title, with_marks, with_metadata
 from tests.realserver.access import Access
 from tests.support import velero

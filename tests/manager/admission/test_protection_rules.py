@@ -5,9 +5,9 @@ from dataclasses import replace
 
 import pytest
 
-from manager.admission.protection import RULES, fields, messages, protection, shared
-from manager.admission.protection.rule import cel
-from manager.apimachinery.policies.request import AdmissionRequest
+from copyhold.manager.admission.protection import RULES, fields, messages, protection, shared
+from copyhold.manager.admission.protection.rule import cel
+from copyhold.manager.apimachinery.policies.request import AdmissionRequest
 from tests.manager.admission.evaluation import Evaluation, Verdict
 from tests.manager.admission.protection_requests import PLATFORM_SPACE, cluster
 from tests.manager.admission.protection_rows import ALLOWED, REFUSED

@@ -5,19 +5,19 @@ from pathlib import Path
 
 import pytest
 
-from apis.meta import GROUP, Manifest
-from apis.problems import Forbidden, Invalid, Problem
-from manager.admission import webhooks
-from manager.admission.policies import API_VERSION, MUTATING, VALIDATING
-from manager.admission.serve import Serving, serving
-from manager.admission.sync import remove
-from manager.admission.webhooks import NAME, Service, Url
-from manager.app.connect import endpoint
-from manager.client.install.installer import temporary_install
-from manager.embedded.cluster import Embedded
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Resource
-from manager.transport.client import Client
+from copyhold.apis.meta import GROUP, Manifest
+from copyhold.apis.problems import Forbidden, Invalid, Problem
+from copyhold.manager.admission import webhooks
+from copyhold.manager.admission.policies import API_VERSION, MUTATING, VALIDATING
+from copyhold.manager.admission.serve import Serving, serving
+from copyhold.manager.admission.sync import remove
+from copyhold.manager.admission.webhooks import NAME, Service, Url
+from copyhold.manager.app.connect import endpoint
+from copyhold.manager.client.install.installer import temporary_install
+from copyhold.manager.embedded.cluster import Embedded
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.transport.client import Client
 from tests.support.manager.admission_server import serve, until
 
 PERMIT = Resource(GROUP, "v1alpha1", "ResourcePermit", "resourcepermits", True)

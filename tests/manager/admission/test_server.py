@@ -11,10 +11,10 @@ from typing import Any
 import pytest
 from structlog.testing import capture_logs
 
-from apis.problems import Unavailable
-from manager.admission import server as module
-from manager.admission.certificates import LocalCertificates
-from manager.admission.server import BODY_BOUND, Handler, Server
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.admission import server as module
+from copyhold.manager.admission.certificates import LocalCertificates
+from copyhold.manager.admission.server import BODY_BOUND, Handler, Server
 from tests.support.timeouts import BRIEF
 
 Manifest = dict[str, Any]

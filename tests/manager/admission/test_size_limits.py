@@ -4,7 +4,7 @@ from base64 import b64encode
 
 import pytest
 
-from apis.meta import ORIGIN_PREFIX
+from copyhold.apis.meta import ORIGIN_PREFIX
 from tests.manager.admission.actors import with_metadata
 from tests.support.names import fresh
 

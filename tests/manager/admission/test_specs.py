@@ -8,13 +8,13 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from apis.intent import Group
-from apis.meta import Manifest
-from apis.problems import Invalid, Unavailable
-from apis.reasons import Reason
-from manager.admission.specs import review_parent
-from manager.cli.commands import main
-from manager.permits.webhook.review import PermitAdmission
+from copyhold.apis.intent import Group
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.admission.specs import review_parent
+from copyhold.manager.cli.commands import main
+from copyhold.manager.permits.webhook.review import PermitAdmission
 from tests.manager.permits.templates import local
 from tests.support.manager.spec_requests import request
 from tests.support.permit.webhook import NOW, never

@@ -9,13 +9,13 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from apis.problems import Gone, Stale
-from manager.admission.policies import API_VERSION, BINDING, MUTATING, POLICY, SELECTOR, VALIDATING
-from manager.admission.sync import MANAGER, keep, manifests, remove
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Applied, Cluster, Listing, Resource
-from manager.transport.client import Client
-from manager.transport.endpoint import Bearer, Endpoint
+from copyhold.apis.problems import Gone, Stale
+from copyhold.manager.admission.policies import API_VERSION, BINDING, MUTATING, POLICY, SELECTOR, VALIDATING
+from copyhold.manager.admission.sync import MANAGER, keep, manifests, remove
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Applied, Cluster, Listing, Resource
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.endpoint import Bearer, Endpoint
 from tests.realserver.access import Access
 from tests.support.api import Manifest
 from tests.support.policies import ALLOWED, MANAGER_NAMESPACE

@@ -12,17 +12,17 @@ from pathlib import Path
 import pytest
 from structlog.testing import capture_logs
 
-from manager.admission import webhooks
-from manager.admission.certificates import split_bundle
-from manager.admission.policies import API_VERSION, MUTATING
-from manager.admission.serve import Serving, serve
-from manager.admission.status import WebhookStatus
-from manager.admission.trust import OVERLAP
-from manager.admission.webhooks import Service, WebhookScope
-from manager.app.connect import endpoint
-from manager.kube.client import ApiCluster
-from manager.transport.client import Client
-from manager.transport.pki import authority, issue
+from copyhold.manager.admission import webhooks
+from copyhold.manager.admission.certificates import split_bundle
+from copyhold.manager.admission.policies import API_VERSION, MUTATING
+from copyhold.manager.admission.serve import Serving, serve
+from copyhold.manager.admission.status import WebhookStatus
+from copyhold.manager.admission.trust import OVERLAP
+from copyhold.manager.admission.webhooks import Service, WebhookScope
+from copyhold.manager.app.connect import endpoint
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.pki import authority, issue
 from tests.realserver.access import Access
 from tests.support.manager.admission_server import HANDLERS, until
 from tests.support.names import fresh

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from apis.copyhold.tenant import KIND as TENANT
-from apis.meta import (
+from copyhold.apis.copyhold.tenant import KIND as TENANT
+from copyhold.apis.meta import (
     ACCOUNT_PREFIX,
     ACCOUNTS_LABEL,
     ACCOUNTS_NAMESPACE,
@@ -22,11 +22,11 @@ from apis.meta import (
     TENANT_LABEL,
     Manifest,
 )
-from manager.admission import guards, permits, sync
-from manager.admission.policies import NAMESPACE_NAME
-from manager.apimachinery.meta.attributes import User
-from manager.apimachinery.policies.request import VersionedKind
-from manager.embedded.policies import AdmissionRequest
+from copyhold.manager.admission import guards, permits, sync
+from copyhold.manager.admission.policies import NAMESPACE_NAME
+from copyhold.manager.apimachinery.meta.attributes import User
+from copyhold.manager.apimachinery.policies.request import VersionedKind
+from copyhold.manager.embedded.policies import AdmissionRequest
 from tests.manager.admission.evaluation import TENANTS, Evaluation, Stored, request
 
 SPACE, TERMINATING = "space", "going"

@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
-from apis.kind import Kind
-from apis.meta import GROUP, PARENT_EXTRA
-from manager.admission.policies import MUTATING, VALIDATING
-from manager.admission.webhooks import PERMITS, TEMPLATES, Service, Url, WebhookScope, manifests
+from copyhold.apis.kind import Kind
+from copyhold.apis.meta import GROUP, PARENT_EXTRA
+from copyhold.manager.admission.policies import MUTATING, VALIDATING
+from copyhold.manager.admission.webhooks import PERMITS, TEMPLATES, Service, Url, WebhookScope, manifests
 from tests.support.admission import ThreadedWebhook, allowed, asked, ours, outside
 from tests.support.api import Api, Manifest, Reply, eventually, ref
 

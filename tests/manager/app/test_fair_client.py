@@ -6,12 +6,12 @@ from contextlib import asynccontextmanager
 
 import pytest
 
-from manager.app import fair_client
-from manager.app.fair_client import FairClient
-from manager.common.turns import TURN, Turn
-from manager.transport import client as client_module
-from manager.transport.client import CONNECTIONS, GRANTING, REVOKING, URGENT
-from manager.transport.endpoint import Endpoint
+from copyhold.manager.app import fair_client
+from copyhold.manager.app.fair_client import FairClient
+from copyhold.manager.common.turns import TURN, Turn
+from copyhold.manager.transport import client as client_module
+from copyhold.manager.transport.client import CONNECTIONS, GRANTING, REVOKING, URGENT
+from copyhold.manager.transport.endpoint import Endpoint
 from tests.manager.transport.scripted import OK, Server, read_request
 from tests.support.timeouts import scaled
 

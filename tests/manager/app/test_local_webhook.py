@@ -2,11 +2,11 @@
 
 import pytest
 
-from apis.problems import Unavailable
-from manager.app import local_webhook
-from manager.kube.client import ApiCluster
-from manager.kube.dynamic import DynamicClient
-from manager.transport.client import Client
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.app import local_webhook
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.dynamic import DynamicClient
+from copyhold.manager.transport.client import Client
 from tests.realserver.access import Access
 from tests.support.controller import endpoint
 

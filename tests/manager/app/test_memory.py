@@ -7,8 +7,8 @@ from types import SimpleNamespace
 import pytest
 from structlog.testing import capture_logs
 
-from manager.app.memory import budget, container_limit
-from policy.memory import MIB, Share
+from copyhold.manager.app.memory import budget, container_limit
+from copyhold.policy.memory import MIB, Share
 
 V1 = "memory/memory.limit_in_bytes"
 

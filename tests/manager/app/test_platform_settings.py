@@ -6,11 +6,11 @@ from unittest.mock import AsyncMock
 import click
 import pytest
 
-from apis.problems import Unavailable
-from manager.cli.platform_options import PLATFORMS, chosen_preset
-from manager.kube.platform import with_platform
-from policy.platforms import PRESETS, Preset
-from policy.settings import DEFAULTS
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.cli.platform_options import PLATFORMS, chosen_preset
+from copyhold.manager.kube.platform import with_platform
+from copyhold.policy.platforms import PRESETS, Preset
+from copyhold.policy.settings import DEFAULTS
 
 
 def test_the_flag_offers_every_preset():

@@ -5,10 +5,10 @@ from typing import Any, cast
 
 import pytest
 
-from apis.meta import PARENT_EXTRA, Manifest
-from apis.problems import Forbidden
-from manager.app.preflight import check
-from manager.kube.interfaces import Cluster, Resource
+from copyhold.apis.meta import PARENT_EXTRA, Manifest
+from copyhold.apis.problems import Forbidden
+from copyhold.manager.app.preflight import check
+from copyhold.manager.kube.interfaces import Cluster, Resource
 
 
 @dataclass

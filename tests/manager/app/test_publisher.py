@@ -7,22 +7,22 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from structlog.testing import capture_logs
 
-from apis.intent import Identity
-from apis.kind import EVERY
-from manager.app.publisher import PERIOD, RETRY, Publisher, settings_of
-from manager.cli.plan_sources import PlanSources
-from manager.client.overview.controller_health import read_health
-from manager.client.web.viewer import Viewer
-from manager.election.elector import NoElection
-from manager.election.group import ElectionGroup
-from manager.kube.client import ApiCluster
-from manager.kube.published_settings import NAME, reader_roles
-from manager.transport.client import Client
-from manager.transport.endpoint import As
-from policy.account import Accounts, by_family
-from policy.published_settings import AFFECTED_KINDS
-from policy.settings import ControllerSettings, assumed_settings
-from policy.tenancy import TenantSource
+from copyhold.apis.intent import Identity
+from copyhold.apis.kind import EVERY
+from copyhold.manager.app.publisher import PERIOD, RETRY, Publisher, settings_of
+from copyhold.manager.cli.plan_sources import PlanSources
+from copyhold.manager.client.overview.controller_health import read_health
+from copyhold.manager.client.web.viewer import Viewer
+from copyhold.manager.election.elector import NoElection
+from copyhold.manager.election.group import ElectionGroup
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.published_settings import NAME, reader_roles
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.endpoint import As
+from copyhold.policy.account import Accounts, by_family
+from copyhold.policy.published_settings import AFFECTED_KINDS
+from copyhold.policy.settings import ControllerSettings, assumed_settings
+from copyhold.policy.tenancy import TenantSource
 from tests.realserver.access import Access
 from tests.support.api import Api, ref
 from tests.support.controller import endpoint

@@ -4,10 +4,10 @@ from typing import Any, cast
 
 import pytest
 
-from manager.app.replica import _enable_permits
-from manager.app.settings import Settings
-from manager.permits.controller.context import Permits
-from manager.permits.signing.keys import Keyring
+from copyhold.manager.app.replica import _enable_permits
+from copyhold.manager.app.settings import Settings
+from copyhold.manager.permits.controller.context import Permits
+from copyhold.manager.permits.signing.keys import Keyring
 
 
 class Keys:

@@ -2,10 +2,10 @@
 
 import pytest
 
-from apis.problems import Forbidden, Unavailable
-from manager.app.restores import RestoreGuard
-from manager.app.startup import WARM_UP, Startup
-from manager.transport.client import URGENT
+from copyhold.apis.problems import Forbidden, Unavailable
+from copyhold.manager.app.restores import RestoreGuard
+from copyhold.manager.app.startup import WARM_UP, Startup
+from copyhold.manager.transport.client import URGENT
 
 
 async def test_write_waits_until_the_watches_are_confirmed() -> None:

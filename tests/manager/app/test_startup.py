@@ -4,8 +4,8 @@ import ssl
 
 import pytest
 
-from apis.problems import Forbidden, Gone, Problem, Stale, Unavailable
-from manager.app.startup import LAST, Startup
+from copyhold.apis.problems import Forbidden, Gone, Problem, Stale, Unavailable
+from copyhold.manager.app.startup import LAST, Startup
 
 
 def caused(cause: Exception) -> Unavailable:

@@ -5,14 +5,14 @@ from typing import Any
 import pytest
 import yaml
 
-from apis.problems import Invalid
-from manager.client.capsule.go_templates import translate
-from manager.render import gogroup
-from manager.render.gotemplate.errors import TemplateError
-from manager.render.gotemplate.template import parse
-from manager.render.gotemplate.value import decoded
-from policy.capsule.permit_model import Spec
-from policy.capsule.permit_template import Form, GoText
+from copyhold.apis.problems import Invalid
+from copyhold.manager.client.capsule.go_templates import translate
+from copyhold.manager.render import gogroup
+from copyhold.manager.render.gotemplate.errors import TemplateError
+from copyhold.manager.render.gotemplate.template import parse
+from copyhold.manager.render.gotemplate.value import decoded
+from copyhold.policy.capsule.permit_model import Spec
+from copyhold.policy.capsule.permit_template import Form, GoText
 from tests.support.capsule_permits import closed
 from tests.support.manager.render_group import config, group, render
 

@@ -8,7 +8,7 @@ import pytest
 import yaml
 from click.testing import CliRunner, Result
 
-from manager.cli.commands import main
+from copyhold.manager.cli.commands import main
 
 
 def call(*words: str, stdin: bytes | None = None) -> Result:

@@ -10,17 +10,17 @@ import pytest
 import yaml
 from click.testing import CliRunner, Result
 
-import manager.app.replica
-import manager.telemetry.log
-from apis.crd import crd
-from apis.intent import Family, Identity
-from apis.kind import EVERY, NATIVE, Kind, kinds, parents
-from manager.app.settings import Settings
-from manager.cli import common
-from manager.cli.commands import main
-from manager.cli.common import plain
-from policy.defaults import IMPERSONATION
-from policy.settings import FLAGS, ControllerSettings
+import copyhold.manager.app.replica
+import copyhold.manager.telemetry.log
+from copyhold.apis.crd import crd
+from copyhold.apis.intent import Family, Identity
+from copyhold.apis.kind import EVERY, NATIVE, Kind, kinds, parents
+from copyhold.manager.app.settings import Settings
+from copyhold.manager.cli import common
+from copyhold.manager.cli.commands import main
+from copyhold.manager.cli.common import plain
+from copyhold.policy.defaults import IMPERSONATION
+from copyhold.policy.settings import FLAGS, ControllerSettings
 
 PARENT = """
 apiVersion: copyhold.dev/v1alpha1
@@ -146,7 +146,7 @@ def test_internal_error_is_one_line(monkeypatch: pytest.MonkeyPatch) -> None:
     def broken(_: Any, **_options: Any) -> None:
         raise RuntimeError("some content")
 
-    monkeypatch.setattr("apis.crd.crd", broken)
+    monkeypatch.setattr("copyhold.apis.crd.crd", broken)
     result = call("crds")
     assert result.exit_code == 1
     assert result.stderr == (
@@ -184,8 +184,8 @@ def started(monkeypatch: pytest.MonkeyPatch) -> list[Any]:
         seen.append(settings)
         return 0
 
-    monkeypatch.setattr(manager.app.replica, "run", run)
-    monkeypatch.setattr(manager.telemetry.log, "configure", lambda level, json: seen.append((level, json)))
+    monkeypatch.setattr(copyhold.manager.app.replica, "run", run)
+    monkeypatch.setattr(copyhold.manager.telemetry.log, "configure", lambda level, json: seen.append((level, json)))
     return seen
 
 

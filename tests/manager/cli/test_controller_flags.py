@@ -5,9 +5,9 @@ import json
 import pytest
 from click.testing import CliRunner
 
-from manager.cli.commands import main
-from policy.published_settings import AFFECTED_KINDS, PublishedSettings
-from policy.settings import DEFAULTS, FLAGS
+from copyhold.manager.cli.commands import main
+from copyhold.policy.published_settings import AFFECTED_KINDS, PublishedSettings
+from copyhold.policy.settings import DEFAULTS, FLAGS
 from tests.support.api import ref
 
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.timeouts import scaled
-from tests.support.wheel import ROOT
+from tests.support.wheel import ROOT, install_wheel
 
 SCRIPTS = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["scripts"]
 MODULES = ("manager", "policy", "apis", "click", "yaml", "json", "typing", "pathlib", "jinja2", "bcrypt", "orjson")
@@ -59,12 +59,15 @@ def test_workers_ignore_the_modules_of_the_current_folder(project: Path, example
     assert result.returncode == 0, result.stdout + result.stderr
 
 
-def test_module_name_collision_on_the_path_is_reported_in_one_line(tmp_path: Path) -> None:
-    (module := tmp_path / "src" / "policy.py").parent.mkdir()
-    module.touch()
-    result = run(tmp_path, *MODULE, "--help", path="src:")
-    assert (result.returncode, result.stderr.count("\n")) == (1, 1)
-    assert f"Rename {module}: " in result.stderr
+@pytest.mark.e2e
+def test_a_program_may_have_modules_with_the_names_of_the_subpackages(tmp_path: Path) -> None:
+    (tmp_path / "policy").mkdir()
+    for name in ("policy/quota", "manager", "apis"):
+        (tmp_path / f"{name}.py").write_text("OWN = True")
+    python = install_wheel(tmp_path / "installed")
+    program = "from copyhold import Group; import apis, manager, policy.quota; print(apis.OWN, manager.OWN, policy.quota.OWN)"
+    result = subprocess.run([python, "-c", program], cwd=tmp_path, capture_output=True, text=True, env={})
+    assert result.stdout == "True True True\n", result.stderr
 
 
 @pytest.mark.e2e

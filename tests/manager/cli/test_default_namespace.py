@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner, Result
 
-from manager.cli.commands import main
-from manager.embedded import kubeconfig
+from copyhold.manager.cli.commands import main
+from copyhold.manager.embedded import kubeconfig
 from tests.deploy.conftest import helm as helm
 from tests.support.helm import Helm
 

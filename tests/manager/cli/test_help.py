@@ -10,13 +10,13 @@ import click
 import pytest
 from click.testing import CliRunner
 
-from apis.copyhold.permitstatus import Phase
-from apis.kind import EVERY, NATIVE
-from manager.cli.commands import main
-from manager.cli.family_options import FAMILIES
-from manager.cli.permit.main import permit
-from manager.cli.permit.show import PHASES
-from manager.cli.reference import contexts, page
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.kind import EVERY, NATIVE
+from copyhold.manager.cli.commands import main
+from copyhold.manager.cli.family_options import FAMILIES
+from copyhold.manager.cli.permit.main import permit
+from copyhold.manager.cli.permit.show import PHASES
+from copyhold.manager.cli.reference import contexts, page
 
 each = pytest.mark.parametrize("context", list(contexts()), ids=lambda context: context.command_path)
 
@@ -52,10 +52,10 @@ def test_help_imports_no_api_model() -> None:
     """The API models take most of the start-up time."""
     code = """
 import sys
-from manager.cli.reference import contexts
+from copyhold.manager.cli.reference import contexts
 for context in contexts():
     context.get_help()
-print([name for name in ("pydantic", "apis.meta", "yaml", "rich", "asyncio") if name in sys.modules])
+print([name for name in ("pydantic", "copyhold.apis.meta", "yaml", "rich", "asyncio") if name in sys.modules])
 """
     assert subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout == "[]\n"
 
@@ -65,13 +65,13 @@ def test_the_controller_does_not_load_rich() -> None:
     """That saves memory."""
     code = """
 import sys
-from manager.cli import run
-from manager.cli.commands import main
+from copyhold.manager.cli import run
+from copyhold.manager.cli.commands import main
 run.in_loop = lambda work: work.close() or 0
 try:
     main(["run", "--single-replica"])
 finally:
-    print([name in sys.modules for name in ("manager.app.replica", "structlog", "rich", "manager.embedded")])
+    print([name in sys.modules for name in ("copyhold.manager.app.replica", "structlog", "rich", "copyhold.manager.embedded")])
     import rich.console
 """
     result = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)

@@ -5,8 +5,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from apis.capsule import API_VERSION
-from manager.client.examples.catalog import root
+from copyhold.apis.capsule import API_VERSION
+from copyhold.manager.client.examples.catalog import root
 from tests.support.api import Manifest, ref
 from tests.support.capsule_permits import ADD_ON, GLOBAL, LOCAL, closed, permit_template
 from tests.support.replications import import_capsule, printed, replication

@@ -9,10 +9,10 @@ import pytest
 import yaml
 from click.testing import CliRunner, Result
 
-from manager.cli.commands import main
-from manager.client.examples import catalog
-from manager.client.examples.example import setup
-from manager.client.examples.load import load
+from copyhold.manager.cli.commands import main
+from copyhold.manager.client.examples import catalog
+from copyhold.manager.client.examples.example import setup
+from copyhold.manager.client.examples.load import load
 from tests.support.console import signed_in
 from tests.support.tether import tethered
 from tests.support.timeouts import scaled
@@ -80,7 +80,7 @@ def test_the_wheel_works_in_an_empty_folder(tmp_path: Path) -> None:
     assert str(ROOT) not in run("-c", "import sys; print(*sys.path, sep='\\n')").stdout.splitlines()
     results = [run("-m", "copyhold", *words.split()) for words in ("init demo", "plan -f demo", "test demo")]
     assert [result.returncode for result in results] == [0, 2, 0], results
-    with subprocess.Popen(tethered(python, "-m", "manager.cli", "up", "--load", "demo"), stdout=subprocess.PIPE, **place) as up:
+    with subprocess.Popen(tethered(python, "-m", "copyhold", "up", "--load", "demo"), stdout=subprocess.PIPE, **place) as up:
         try:
             address = next(line.split()[-1] for line in up.stdout if line.startswith("# web console: "))
             assert any("reconciled 6 targets" in line for line in up.stdout)

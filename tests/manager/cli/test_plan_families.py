@@ -11,22 +11,22 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from apis.intent import Identity
-from apis.meta import Manifest
-from apis.stakater import LEGACY, V1
-from manager.cli.commands import main
-from manager.cli.plan_output import document, lines
-from manager.client.inspect.plan import COLLECTED, Planner, plan
-from manager.client.inspect.plan_report import PlanReport, exit_code
-from manager.dryrun.folder import Folder, Found, openapi
-from manager.dryrun.preview import FieldChange, OfflinePreview
-from manager.render.coercion import Schemas
-from manager.render.pool import Renderer
-from manager.stakater.families import DROP_IN
-from policy.account import Accounts
-from policy.inventory.shards import Shard
-from policy.inventory.writes import StoredInventory, plan_write
-from policy.settings import assumed_settings
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import Manifest
+from copyhold.apis.stakater import LEGACY, V1
+from copyhold.manager.cli.commands import main
+from copyhold.manager.cli.plan_output import document, lines
+from copyhold.manager.client.inspect.plan import COLLECTED, Planner, plan
+from copyhold.manager.client.inspect.plan_report import PlanReport, exit_code
+from copyhold.manager.dryrun.folder import Folder, Found, openapi
+from copyhold.manager.dryrun.preview import FieldChange, OfflinePreview
+from copyhold.manager.render.coercion import Schemas
+from copyhold.manager.render.pool import Renderer
+from copyhold.manager.stakater.families import DROP_IN
+from copyhold.policy.account import Accounts
+from copyhold.policy.inventory.shards import Shard
+from copyhold.policy.inventory.writes import StoredInventory, plan_write
+from copyhold.policy.settings import assumed_settings
 from tests.realserver.access import Access
 from tests.support import templates
 from tests.support.api import Api, ref

@@ -9,19 +9,19 @@ import pytest
 from click.testing import CliRunner
 from markdown_it import MarkdownIt
 
-from apis.meta import Key
-from apis.problems import Blocked, Forbidden, Invalid
-from apis.reasons import Reason
-from manager.cli.apply.output import grant_lines, object_lines
-from manager.cli.commands import main
-from manager.cli.plan_output import document, lines
-from manager.cli.plan_output.markdown import comment, failure_comment
-from manager.client.inspect.plan_report import Claims, Omission, PlannedTarget, PlanReport, PlanState, Wait
-from manager.client.inspect.waits import while_cordoned
-from manager.dryrun.preview import FieldChange, Preview
-from manager.reconcile.planning.plan_context import UnitProblem
-from policy.plan.decide import PRUNES, Decision, Verb
-from policy.rbac.permissions import Permission
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Blocked, Forbidden, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.cli.apply.output import grant_lines, object_lines
+from copyhold.manager.cli.commands import main
+from copyhold.manager.cli.plan_output import document, lines
+from copyhold.manager.cli.plan_output.markdown import comment, failure_comment
+from copyhold.manager.client.inspect.plan_report import Claims, Omission, PlannedTarget, PlanReport, PlanState, Wait
+from copyhold.manager.client.inspect.waits import while_cordoned
+from copyhold.manager.dryrun.preview import FieldChange, Preview
+from copyhold.manager.reconcile.planning.plan_context import UnitProblem
+from copyhold.policy.plan.decide import PRUNES, Decision, Verb
+from copyhold.policy.rbac.permissions import Permission
 from tests.support.build import item, live, parent, record, want
 
 PARENT = "GlobalTenantResource baseline"

@@ -9,15 +9,15 @@ from click.testing import CliRunner
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.intent import Engine, Group
-from apis.meta import RBAC, Manifest, Ref
-from apis.record import Record
-from manager.cli.commands import main
-from manager.dryrun.files import parse
-from manager.dryrun.template_outline import outlined
-from policy.inventory.items import status_items
-from policy.rbac.needs import Outline, ResourceName, needs, written_kinds
-from policy.rbac.permissions import WATCHED
+from copyhold.apis.intent import Engine, Group
+from copyhold.apis.meta import RBAC, Manifest, Ref
+from copyhold.apis.record import Record
+from copyhold.manager.cli.commands import main
+from copyhold.manager.dryrun.files import parse
+from copyhold.manager.dryrun.template_outline import outlined
+from copyhold.policy.inventory.items import status_items
+from copyhold.policy.rbac.needs import Outline, ResourceName, needs, written_kinds
+from copyhold.policy.rbac.permissions import WATCHED
 from tests.support.api import ref
 from tests.support.printed_rbac import printed_rbac
 

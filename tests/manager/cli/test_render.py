@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from manager.cli.commands import main
-from manager.cli.plan_output.text import OFFLINE
-from manager.render.text import documents
+from copyhold.manager.cli.commands import main
+from copyhold.manager.cli.plan_output.text import OFFLINE
+from copyhold.manager.render.text import documents
 from tests.support.manager.render_command import NAMESPACE, PARENT, call
 
 pytestmark = pytest.mark.usefixtures("shared_workers")

@@ -4,8 +4,8 @@ import json
 
 from click.testing import CliRunner
 
-from apis.kind import EVERY, kinds
-from manager.cli.commands import main
+from copyhold.apis.kind import EVERY, kinds
+from copyhold.manager.cli.commands import main
 
 
 def test_a_schema_refuses_unknown_fields_except_in_targets(tmp_path):

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from manager.cli.common import in_loop
-from manager.client.inspect.target_previews import progress_bar
+from copyhold.manager.cli.common import in_loop
+from copyhold.manager.client.inspect.target_previews import progress_bar
 
 ROOT = Path(__file__).parents[3]
 
@@ -19,7 +19,7 @@ def test_a_command_imports_no_large_module_that_it_does_not_use(command, code):
     result = subprocess.run(arguments, cwd=ROOT, env={}, capture_output=True, text=True, check=False)
     imported = {line.rpartition("|")[2].strip() for line in result.stderr.splitlines()}
     assert result.returncode == code
-    assert imported & {"pydantic", "aiohttp", "structlog", "rich.console", "manager.stakater.rendering"} == {"pydantic"}
+    assert imported & {"pydantic", "aiohttp", "structlog", "rich.console", "copyhold.manager.stakater.rendering"} == {"pydantic"}
 
 
 @pytest.mark.parametrize(

@@ -5,12 +5,12 @@ from dataclasses import replace
 
 import pytest
 
-from manager.cli.status.report import Omission, Report
-from manager.cli.status.text import lines
-from manager.client.overview.controller_health import ControllerHealth, Health
-from manager.transport.agent import VERSION
-from policy.findings.collect import findings
-from policy.plan.messages.parts import Failure
+from copyhold.manager.cli.status.report import Omission, Report
+from copyhold.manager.cli.status.text import lines
+from copyhold.manager.client.overview.controller_health import ControllerHealth, Health
+from copyhold.manager.transport.agent import VERSION
+from copyhold.policy.findings.collect import findings
+from copyhold.policy.plan.messages.parts import Failure
 from tests.support.policy.findings import BROKEN, CASES, NOW, permit, subject
 
 

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from manager.cli.commands import main
+from copyhold.manager.cli.commands import main
 
 CLUSTER = """
 {apiVersion: v1, kind: Namespace, metadata: {name: dev, labels: {capsule.clastix.io/tenant: solar}}}

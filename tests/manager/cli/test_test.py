@@ -7,9 +7,9 @@ import pytest
 from click.testing import CliRunner
 from rich.console import Console
 
-from manager.cli.commands import main
-from manager.cli.test import Printer
-from manager.client.examples.runner import ExampleResult, StepResult
+from copyhold.manager.cli.commands import main
+from copyhold.manager.cli.test import Printer
+from copyhold.manager.client.examples.runner import ExampleResult, StepResult
 
 FOLDER = Path(__file__).parents[3] / "examples" / "adopt"
 

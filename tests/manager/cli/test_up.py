@@ -22,9 +22,9 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from manager.cli.commands import main
-from manager.embedded import kubeconfig
-from manager.kube.dynamic import DynamicClient
+from copyhold.manager.cli.commands import main
+from copyhold.manager.embedded import kubeconfig
+from copyhold.manager.kube.dynamic import DynamicClient
 from tests.support.api import Api, eventually, ref
 from tests.support.console import signed_in
 from tests.support.kubectl import Kubectl
@@ -33,7 +33,7 @@ from tests.support.timeouts import scaled
 
 ROOT = Path(__file__).parents[3]
 QUOTA = ROOT / "examples" / "quota"
-COMMAND = (sys.executable, "-m", "manager.cli", "up")
+COMMAND = (sys.executable, "-m", "copyhold", "up")
 
 
 @dataclass

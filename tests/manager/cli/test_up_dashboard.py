@@ -7,17 +7,17 @@ from typing import Any, cast
 import pytest
 from rich.console import Console
 
-from apis.kind import Parent, find
-from apis.meta import Key, Ref
-from apis.problems import Blocked, Problem, Stale
-from apis.reasons import Reason
-from apis.record import Record
-from manager.cli.up_dashboard import ActivityLine, LastActivity, ParentRow, TargetRow, Watcher, board, rows, short_age
-from manager.kube.interfaces import Cluster, Resource
-from manager.reconcile.actions.outcome import Outcome
-from manager.reconcile.state import ParentState
-from manager.reconcile.storage.inventory import Inventory
-from policy.plan.decide import Decision, Item, Verb
+from copyhold.apis.kind import Parent, find
+from copyhold.apis.meta import Key, Ref
+from copyhold.apis.problems import Blocked, Problem, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.manager.cli.up_dashboard import ActivityLine, LastActivity, ParentRow, TargetRow, Watcher, board, rows, short_age
+from copyhold.manager.kube.interfaces import Cluster, Resource
+from copyhold.manager.reconcile.actions.outcome import Outcome
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.policy.plan.decide import Decision, Item, Verb
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 KEY = Key("", "ConfigMap", "a", "x")

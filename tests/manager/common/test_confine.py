@@ -10,8 +10,8 @@ from unittest.mock import Mock
 import orjson
 import pytest
 
-from manager.render import wire
-from manager.render.helm import binary
+from copyhold.manager.render import wire
+from copyhold.manager.render.helm import binary
 from tests.support.process import ROOT
 from tests.support.timeouts import scaled
 
@@ -39,13 +39,13 @@ def child(script: str, *arguments: str, given: bytes = b"", refused: str = "True
 @pytest.mark.parametrize("error", ["ValueError", "OSError"])
 def test_worker_responds_without_limits(error: str) -> None:
     request = orjson.dumps({"op": "conditions", "now": "2030-01-01T00:00:00Z", "objects": [], "items": [["1 < 2", None]]})
-    script = "runpy.run_module('manager.render.worker', run_name='__main__')"
+    script = "runpy.run_module('copyhold.manager.render.worker', run_name='__main__')"
     assert b'"answers":[true]' in child(script, "{}", given=wire.length(len(request)) + request, error=error)
 
 
 def test_a_pull_keeps_the_limits_that_can_be_set() -> None:
     script = (
-        "from manager.render.helm.pull.__main__ import PullLimits, confine\n"
+        "from copyhold.manager.render.helm.pull.__main__ import PullLimits, confine\n"
         "confine(PullLimits(cpu=17), int(sys.argv[1])); print(resource.getrlimit(resource.RLIMIT_CPU))"
     )
     assert child(script, refused="name == resource.RLIMIT_AS") == b"(17, 17)\n"

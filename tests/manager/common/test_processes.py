@@ -7,7 +7,7 @@ import sys
 
 import pytest
 
-from manager.common import processes
+from copyhold.manager.common import processes
 
 FOREVER = (sys.executable, "-S", "-E", "-c", "import time; time.sleep(600)")
 

@@ -1,6 +1,6 @@
 """Which reconciles count as stuck."""
 
-from manager.common.progress import STUCK, Progress, advanced, rendering
+from copyhold.manager.common.progress import STUCK, Progress, advanced, rendering
 
 
 def test_only_a_reconcile_without_requests_and_renders_is_stuck() -> None:

@@ -9,9 +9,9 @@ import yaml
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from manager.common.yaml_writer import compact_yaml, template_yaml, to_yaml
-from manager.render.text import document
-from policy.kube.deep_json import decode_json, limit_depth
+from copyhold.manager.common.yaml_writer import compact_yaml, template_yaml, to_yaml
+from copyhold.manager.render.text import document
+from copyhold.policy.kube.deep_json import decode_json, limit_depth
 
 WORDS = [
     *(

@@ -4,10 +4,10 @@ from typing import Any
 
 import pytest
 
-from apis.kind import EVERY, Kind, Parent, find, parents
-from apis.meta import TENANT_LABEL, Key, Manifest
-from apis.stakater import LEGACY, V1, V2
-from manager.controller.cache import Cache, is_ready, visible_change
+from copyhold.apis.kind import EVERY, Kind, Parent, find, parents
+from copyhold.apis.meta import TENANT_LABEL, Key, Manifest
+from copyhold.apis.stakater import LEGACY, V1, V2
+from copyhold.manager.controller.cache import Cache, is_ready, visible_change
 from tests.support.build import parent
 
 READY = {"observedGeneration": 1, "conditions": [{"type": "Ready", "status": "True"}]}

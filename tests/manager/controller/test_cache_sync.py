@@ -6,11 +6,11 @@ from unittest.mock import create_autospec
 
 import pytest
 
-from apis.meta import Ref
-from apis.problems import Unavailable
-from manager.controller.cache import Cache
-from manager.controller.cache_sync import catch_up
-from manager.kube.interfaces import ClusterReader
+from copyhold.apis.meta import Ref
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.cache_sync import catch_up
+from copyhold.manager.kube.interfaces import ClusterReader
 
 TEMPLATE = Ref("templates.stakater.com", "v1alpha1", "Template", "", "settings")
 STORED = {"metadata": {"uid": "one", "generation": 2}}

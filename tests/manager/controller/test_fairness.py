@@ -6,22 +6,22 @@ from datetime import UTC, datetime
 
 import pytest
 
-from apis.intent import Group
-from apis.meta import Ref
-from apis.problems import Invalid
-from manager.app.request_slots import Flow, RequestSlots
-from manager.common.plan_memory import PlanMemory, check_kept, keep
-from manager.common.progress import Progress
-from manager.common.source_budget import SourceBudget
-from manager.common.turns import TURN, FairSlots, Turn
-from manager.controller.queue import Queue
-from manager.controller.workers import STALLED, Workers
-from manager.render import spare
-from manager.render.documents import Job
-from manager.render.pool import Renderer
-from manager.render.wire import WorkerLimits
-from manager.telemetry.usage import TOP, WINDOW, ParentUsage
-from policy.memory import MIB
+from copyhold.apis.intent import Group
+from copyhold.apis.meta import Ref
+from copyhold.apis.problems import Invalid
+from copyhold.manager.app.request_slots import Flow, RequestSlots
+from copyhold.manager.common.plan_memory import PlanMemory, check_kept, keep
+from copyhold.manager.common.progress import Progress
+from copyhold.manager.common.source_budget import SourceBudget
+from copyhold.manager.common.turns import TURN, FairSlots, Turn
+from copyhold.manager.controller.queue import Queue
+from copyhold.manager.controller.workers import STALLED, Workers
+from copyhold.manager.render import spare
+from copyhold.manager.render.documents import Job
+from copyhold.manager.render.pool import Renderer
+from copyhold.manager.render.wire import WorkerLimits
+from copyhold.manager.telemetry.usage import TOP, WINDOW, ParentUsage
+from copyhold.policy.memory import MIB
 
 
 async def settle():

@@ -5,16 +5,16 @@ from typing import Any
 
 import pytest
 
-from apis.copyhold.tenant import KIND as TENANT
-from apis.kind import Kind, find
-from apis.meta import Key, Manifest
-from apis.stakater import LEGACY, V1, V2
-from manager.controller.cache import Cache
-from manager.controller.handlers import EventHandlers
-from manager.controller.queue import Queue
-from manager.controller.triggers import Triggers
-from manager.kube.interfaces import Event
-from manager.reconcile.planning.index import TargetIndex
+from copyhold.apis.copyhold.tenant import KIND as TENANT
+from copyhold.apis.kind import Kind, find
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.stakater import LEGACY, V1, V2
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.handlers import EventHandlers
+from copyhold.manager.controller.queue import Queue
+from copyhold.manager.controller.triggers import Triggers
+from copyhold.manager.kube.interfaces import Event
+from copyhold.manager.reconcile.planning.index import TargetIndex
 
 ALL = "*"
 

@@ -7,17 +7,17 @@ from unittest.mock import patch
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from apis.problems import Blocked
-from manager.controller import source_watches
-from manager.controller.cache import Cache
-from manager.controller.source_watches import SourceWatches
-from manager.controller.triggers import Triggers
-from manager.kube.interfaces import Event, Resource
-from manager.reconcile.planning.plan_context import NO_UNIT
-from manager.reconcile.rendering.sources import Source
-from manager.reconcile.storage.packed import packed, unpacked
-from policy.plan.messages.hints import scope_hints
-from policy.tenancy import select
+from copyhold.apis.problems import Blocked
+from copyhold.manager.controller import source_watches
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.source_watches import SourceWatches
+from copyhold.manager.controller.triggers import Triggers
+from copyhold.manager.kube.interfaces import Event, Resource
+from copyhold.manager.reconcile.planning.plan_context import NO_UNIT
+from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.manager.reconcile.storage.packed import packed, unpacked
+from copyhold.policy.plan.messages.hints import scope_hints
+from copyhold.policy.tenancy import select
 from tests.support.build import parent, record, want
 from tests.support.manager.triggers import ALL, EVERY, GOLD, READY, local, scene, selecting, space, tenant
 

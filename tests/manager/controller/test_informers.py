@@ -7,18 +7,18 @@ from typing import Any, cast
 import pytest
 from structlog.testing import capture_logs
 
-from apis.meta import Key, Manifest
-from apis.problems import Gone, Unavailable
-from manager.controller import informer
-from manager.controller.cache import Cache
-from manager.controller.informers import Informers
-from manager.controller.queue import Queue
-from manager.controller.target_watch import TargetWatch
-from manager.controller.triggers import Triggers
-from manager.kube.interfaces import Cluster, Event, Listing, Resource
-from manager.kube.resources import NAMESPACES
-from manager.reconcile.planning.index import TargetIndex
-from policy.ssa.ownership import Live
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Gone, Unavailable
+from copyhold.manager.controller import informer
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.informers import Informers
+from copyhold.manager.controller.queue import Queue
+from copyhold.manager.controller.target_watch import TargetWatch
+from copyhold.manager.controller.triggers import Triggers
+from copyhold.manager.kube.interfaces import Cluster, Event, Listing, Resource
+from copyhold.manager.kube.resources import NAMESPACES
+from copyhold.manager.reconcile.planning.index import TargetIndex
+from copyhold.policy.ssa.ownership import Live
 from tests.support.build import live
 
 

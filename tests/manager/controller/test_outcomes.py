@@ -5,19 +5,19 @@ from typing import Any, cast
 
 import pytest
 
-from apis.intent import Family
-from apis.record import Record
-from manager.app.wiring import WiredController
-from manager.controller.controller import Controller
-from manager.kube.interfaces import Cluster, Resource
-from manager.reconcile.actions.outcome import Outcome
-from manager.reconcile.state import ParentState
-from manager.reconcile.storage.inventory import Inventory
-from manager.render.coercion import Schemas
-from manager.render.pool import Renderer
-from policy.plan.decide import Decision, Verb
-from policy.settings import ControllerSettings
-from policy.ssa.ownership import Live
+from copyhold.apis.intent import Family
+from copyhold.apis.record import Record
+from copyhold.manager.app.wiring import WiredController
+from copyhold.manager.controller.controller import Controller
+from copyhold.manager.kube.interfaces import Cluster, Resource
+from copyhold.manager.reconcile.actions.outcome import Outcome
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.manager.render.coercion import Schemas
+from copyhold.manager.render.pool import Renderer
+from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.settings import ControllerSettings
+from copyhold.policy.ssa.ownership import Live
 from tests.support.build import ME, OTHER, hold, item, live, parent, record, want
 from tests.support.objects import Objects
 from tests.support.timeouts import scaled

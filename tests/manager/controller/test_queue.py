@@ -11,7 +11,7 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule
 
-from manager.controller.queue import Queue, Work
+from copyhold.manager.controller.queue import Queue, Work
 from tests.support.timeouts import scaled
 
 WHOLE = Work(whole=True)
@@ -241,7 +241,7 @@ async def test_waiting_key_that_gains_priority_changes_queues() -> None:
 
 async def test_waiting_key_changes_queues_without_being_added_again(monkeypatch: pytest.MonkeyPatch) -> None:
     """A permit can end while it waits behind slow parents."""
-    monkeypatch.setattr("manager.controller.queue.REVIEW_PERIOD", 0.001)
+    monkeypatch.setattr("copyhold.manager.controller.queue.REVIEW_PERIOD", 0.001)
     pressing: set[str] = set()
     queue: Queue[str] = Queue(lambda key: PRESSING if key in pressing else "")
     for key in "abc":

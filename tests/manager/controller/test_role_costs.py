@@ -6,14 +6,14 @@ from unittest.mock import AsyncMock, MagicMock, patch
 
 import pytest
 
-from apis.meta import RBAC, Key
-from apis.problems import Unavailable
-from manager.controller.cache import Cache
-from manager.controller.generated_roles import GeneratedRoleLoop
-from manager.controller.prune_roles import PruneRoleChecks
-from manager.kube.interfaces import Event
-from policy.rbac.generated import FINALIZER, LABELS, parent_of_role
-from policy.rbac.prune_roles import patch_permissions
+from copyhold.apis.meta import RBAC, Key
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.generated_roles import GeneratedRoleLoop
+from copyhold.manager.controller.prune_roles import PruneRoleChecks
+from copyhold.manager.kube.interfaces import Event
+from copyhold.policy.rbac.generated import FINALIZER, LABELS, parent_of_role
+from copyhold.policy.rbac.prune_roles import patch_permissions
 
 NAME = "copyhold:globaltenantresource:app"
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
@@ -63,7 +63,7 @@ async def test_the_roles_of_a_parent_share_one_read_of_its_inventory(failure):
     reader = AsyncMock()
     reader.get.return_value = {"metadata": {"name": "app"}}
     checks = PruneRoleChecks(reader, Cache(), lambda: NOW)
-    with patch("manager.controller.prune_roles.Inventories.of", return_value={}, side_effect=failure) as load:
+    with patch("copyhold.manager.controller.prune_roles.Inventories.of", return_value={}, side_effect=failure) as load:
         asked = (checks.is_needed(Key(RBAC, "Role", "noisy", name), parent_of_role(NAME)) for name in FORGED)
         assert set(await asyncio.gather(*asked, return_exceptions=True)) == {failure or False}
     assert (reader.get.call_count, load.call_count) == (1, 1)

@@ -7,13 +7,13 @@ from typing import cast
 import pytest
 from structlog.testing import capture_logs
 
-from apis.copyhold.tenant import KIND
-from apis.meta import TENANT_LABEL, Manifest
-from manager.controller import status_loop
-from manager.controller.cache import Cache
-from manager.controller.tenant_status import TenantStatusLoop
-from manager.election.elector import NoElection
-from manager.kube.interfaces import Cluster, Resource
+from copyhold.apis.copyhold.tenant import KIND
+from copyhold.apis.meta import TENANT_LABEL, Manifest
+from copyhold.manager.controller import status_loop
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.tenant_status import TenantStatusLoop
+from copyhold.manager.election.elector import NoElection
+from copyhold.manager.kube.interfaces import Cluster, Resource
 from tests.support.objects import Objects
 from tests.support.timeouts import scaled
 

@@ -5,20 +5,20 @@ from typing import Any
 
 import pytest
 
-from apis import capsule
-from apis.kind import Parent, find
-from apis.meta import FINALIZER, Key, Manifest
-from apis.problems import Blocked
-from apis.reasons import Reason
-from apis.record import Record
-from apis.stakater import V1, V2
-from manager.controller.triggers import namespace_of
-from manager.kube.interfaces import Resource
-from manager.reconcile.planning.plan_context import UnitProblem
-from manager.reconcile.rendering.rendered import RenderedInstance
-from manager.reconcile.rendering.sources import Source
-from policy.ssa.ownership import Live
-from policy.tenancy import TenantSource, as_member
+from copyhold.apis import capsule
+from copyhold.apis.kind import Parent, find
+from copyhold.apis.meta import FINALIZER, Key, Manifest
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.stakater import V1, V2
+from copyhold.manager.controller.triggers import namespace_of
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.reconcile.planning.plan_context import UnitProblem
+from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
+from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.policy.ssa.ownership import Live
+from copyhold.policy.tenancy import TenantSource, as_member
 from tests.support.build import FIELDS, OTHER, hold, live, parent, record, want
 from tests.support.manager.triggers import ALL, EVERY, GOLD, READY, local, scene, selecting, space, tenant
 

@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from apis.problems import Invalid
-from manager.dryrun.files import decode, parse
-from manager.dryrun.manifests import Found, Skipped, read, scan
+from copyhold.apis.problems import Invalid
+from copyhold.manager.dryrun.files import decode, parse
+from copyhold.manager.dryrun.manifests import Found, Skipped, read, scan
 
 HEAD = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n"
 YAML = HEAD + "data:\n  text: |\n    Grüße 🚀\n"

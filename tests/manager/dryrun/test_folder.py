@@ -9,17 +9,17 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.meta import ACCOUNTS_NAMESPACE, Manifest, Ref
-from apis.problems import Blocked, Invalid
-from apis.reasons import Reason
-from apis.selector import Requirement, Selector
-from manager.dryrun.builtin_kinds import plural, well_known
-from manager.dryrun.folder import Folder, Found, openapi, read, selector_of
-from manager.dryrun.overlay import Overlay, apply_file
-from manager.kube.interfaces import Resource
-from manager.render.coercion import Schemas
-from policy.accounts_namespace import is_accounts_namespace
-from policy.plan.placement import NEEDED_VERBS
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE, Manifest, Ref
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.selector import Requirement, Selector
+from copyhold.manager.dryrun.builtin_kinds import plural, well_known
+from copyhold.manager.dryrun.folder import Folder, Found, openapi, read, selector_of
+from copyhold.manager.dryrun.overlay import Overlay, apply_file
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.render.coercion import Schemas
+from copyhold.policy.accounts_namespace import is_accounts_namespace
+from copyhold.policy.plan.placement import NEEDED_VERBS
 from tests.support.api import Api
 
 CONFIG_MAP = Resource("", "v1", "ConfigMap", "configmaps", True)

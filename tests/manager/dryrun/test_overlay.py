@@ -5,12 +5,12 @@ import subprocess
 
 import pytest
 
-from apis.problems import Invalid
-from manager.cli.common import connect
-from manager.dryrun.folder import Folder, Found
-from manager.dryrun.overlay import Overlay, apply_file
-from manager.kube.resources import NAMESPACES, SECRETS
-from policy.ssa.payload import LAST_APPLIED
+from copyhold.apis.problems import Invalid
+from copyhold.manager.cli.common import connect
+from copyhold.manager.dryrun.folder import Folder, Found
+from copyhold.manager.dryrun.overlay import Overlay, apply_file
+from copyhold.manager.kube.resources import NAMESPACES, SECRETS
+from copyhold.policy.ssa.payload import LAST_APPLIED
 from tests.helm.assets import find as find_3
 from tests.support.api import eventually, ref
 from tests.support.kubectl import SECONDS, Kubectl

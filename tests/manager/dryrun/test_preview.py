@@ -6,14 +6,14 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.meta import MANAGED, PARENT_PREFIX, Manifest
-from apis.reasons import Reason
-from manager.dryrun.folder import Folder, Found
-from manager.dryrun.preview import FieldChange, OfflinePreview, Preview, changes
-from policy.plan.decide import Decision, Verb
-from policy.ssa.ownership import observe
-from policy.ssa.payload import payload
-from policy.ssa.simulate import fields_lost_on_release, held_by_others, same, simulate_apply
+from copyhold.apis.meta import MANAGED, PARENT_PREFIX, Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.manager.dryrun.folder import Folder, Found
+from copyhold.manager.dryrun.preview import FieldChange, OfflinePreview, Preview, changes
+from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.ssa.ownership import observe
+from copyhold.policy.ssa.payload import payload
+from copyhold.policy.ssa.simulate import fields_lost_on_release, held_by_others, same, simulate_apply
 from tests.support.build import MANAGER, ME, OWNER, applied, entry, item, record, stored, want
 
 LABELS = {MANAGED: "true", f"{PARENT_PREFIX}{ME}": "created"}

@@ -5,14 +5,14 @@ from pathlib import Path
 import pytest
 import yaml
 
-from apis.meta import Ref
-from apis.problems import Invalid
-from manager.client.inspect.inputs import check_served
-from manager.dryrun.builtin_kinds import well_known
-from manager.dryrun.folder import Folder, Found, openapi
-from manager.dryrun.preview import no_preview
-from manager.dryrun.validation import Validating
-from manager.render.coercion import Schemas
+from copyhold.apis.meta import Ref
+from copyhold.apis.problems import Invalid
+from copyhold.manager.client.inspect.inputs import check_served
+from copyhold.manager.dryrun.builtin_kinds import well_known
+from copyhold.manager.dryrun.folder import Folder, Found, openapi
+from copyhold.manager.dryrun.preview import no_preview
+from copyhold.manager.dryrun.validation import Validating
+from copyhold.manager.render.coercion import Schemas
 
 CRD = yaml.safe_load("""
 apiVersion: apiextensions.k8s.io/v1

@@ -1,9 +1,9 @@
 """Replicas that serve different kinds use separate Leases."""
 
-from apis.intent import Family
-from apis.kind import EVERY, NATIVE, kinds, parents
-from apis.meta import Manifest
-from manager.election.group import FAMILIES, LABEL, ElectionGroup, served_by
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import EVERY, NATIVE, kinds, parents
+from copyhold.apis.meta import Manifest
+from copyhold.manager.election.group import FAMILIES, LABEL, ElectionGroup, served_by
 
 ONE, OTHER = parents()[:2]
 

@@ -11,13 +11,13 @@ from pathlib import Path
 
 import pytest
 
-from apis.kind import parents
-from apis.problems import Unavailable
-from manager.election.group import ElectionGroup
-from manager.election.lease import Fence, LeaseElector, Span, lease_of
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Cluster, Event, Resource
-from policy.election.leases import Terms
+from copyhold.apis.kind import parents
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.election.group import ElectionGroup
+from copyhold.manager.election.lease import Fence, LeaseElector, Span, lease_of
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Cluster, Event, Resource
+from copyhold.policy.election.leases import Terms
 from tests.realserver.access import Access
 from tests.support import objects as stores
 from tests.support.api import Api, Manifest

@@ -9,14 +9,14 @@ from urllib.parse import urlencode
 
 import orjson
 
-from manager.apimachinery.meta.attributes import MASTERS, User
-from manager.embedded.apiserver.assembly import assemble
-from manager.embedded.apiserver.bootstrap import bootstrap
-from manager.embedded.apiserver.server import ApiServer
-from manager.embedded.apiserver.watching import Watch
-from manager.embedded.controllers import Controllers
-from manager.embedded.meta.request import Reply, Request
-from manager.embedded.storage.store import Store
+from copyhold.manager.apimachinery.meta.attributes import MASTERS, User
+from copyhold.manager.embedded.apiserver.assembly import assemble
+from copyhold.manager.embedded.apiserver.bootstrap import bootstrap
+from copyhold.manager.embedded.apiserver.server import ApiServer
+from copyhold.manager.embedded.apiserver.watching import Watch
+from copyhold.manager.embedded.controllers import Controllers
+from copyhold.manager.embedded.meta.request import Reply, Request
+from copyhold.manager.embedded.storage.store import Store
 
 Manifest = dict[str, Any]
 APPLY, MERGE, JSON_PATCH = "application/apply-patch+yaml", "application/merge-patch+json", "application/json-patch+json"

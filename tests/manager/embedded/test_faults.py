@@ -10,11 +10,11 @@ from typing import Any
 import orjson
 import pytest
 
-from apis.problems import Expired, Problem, Unavailable
-from manager.app.connect import endpoint
-from manager.embedded.apiserver.http import Fault
-from manager.embedded.cluster import Embedded
-from manager.embedded.faults import (
+from copyhold.apis.problems import Expired, Problem, Unavailable
+from copyhold.manager.app.connect import endpoint
+from copyhold.manager.embedded.apiserver.http import Fault
+from copyhold.manager.embedded.cluster import Embedded
+from copyhold.manager.embedded.faults import (
     CutAnswer,
     CutStream,
     Delay,
@@ -29,11 +29,11 @@ from manager.embedded.faults import (
     Reborn,
     Strike,
 )
-from manager.embedded.meta.request import Request
-from manager.kube import client as clusters
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Event, Resource
-from manager.transport.client import Client
+from copyhold.manager.embedded.meta.request import Request
+from copyhold.manager.kube import client as clusters
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Event, Resource
+from copyhold.manager.transport.client import Client
 from tests.support.timeouts import scaled
 
 CONFIG_MAP = Resource("", "v1", "ConfigMap", "configmaps", True)

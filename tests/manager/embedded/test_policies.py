@@ -8,16 +8,16 @@ from typing import Any
 
 import pytest
 
-from apis.meta import ACCOUNT_PREFIX, MANAGED, PARENT_EXTRA, PARENT_PREFIX, PROTECTED, TARGET_PREFIX, Manifest
-from manager.admission import sync
-from manager.apimachinery.meta.attributes import AUTHENTICATED, MASTERS, User
-from manager.apimachinery.meta.served import Served
-from manager.apimachinery.meta.status import StatusError
-from manager.apimachinery.policies.checks import check_binding, check_policy
-from manager.apimachinery.policies.request import Operation, VersionedKind, VersionedResource
-from manager.embedded.auth.rbac import RbacAuthorizer
-from manager.embedded.policies import AdmissionRequest, Policies
-from manager.embedded.storage.store import Store
+from copyhold.apis.meta import ACCOUNT_PREFIX, MANAGED, PARENT_EXTRA, PARENT_PREFIX, PROTECTED, TARGET_PREFIX, Manifest
+from copyhold.manager.admission import sync
+from copyhold.manager.apimachinery.meta.attributes import AUTHENTICATED, MASTERS, User
+from copyhold.manager.apimachinery.meta.served import Served
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.apimachinery.policies.checks import check_binding, check_policy
+from copyhold.manager.apimachinery.policies.request import Operation, VersionedKind, VersionedResource
+from copyhold.manager.embedded.auth.rbac import RbacAuthorizer
+from copyhold.manager.embedded.policies import AdmissionRequest, Policies
+from copyhold.manager.embedded.storage.store import Store
 from tests.manager.embedded.auth.stored import ALICE, binding, drop, named, put, role, rule
 
 API = "admissionregistration.k8s.io/v1"

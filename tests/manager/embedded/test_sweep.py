@@ -14,8 +14,8 @@ from functools import partial
 import pytest
 import uvloop
 
-from manager.embedded.faults import Faults, Match
-from manager.render.pool import Renderer
+from copyhold.manager.embedded.faults import Faults, Match
+from copyhold.manager.render.pool import Renderer
 from tests.support.controller import options
 from tests.support.crash_scenario import CHAPTERS, DELETED, RESCOPED, TARGETS, CrashScenario
 from tests.support.fault_server import FAULTS, LANES, RESTARTED, Choose, FaultServer, RestartSafeApi, request_numbers, wiring

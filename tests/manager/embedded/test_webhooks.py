@@ -9,17 +9,17 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Manifest
-from manager.apimachinery.meta.attributes import MASTERS, User
-from manager.apimachinery.meta.status import StatusError
-from manager.apimachinery.policies.request import Operation, VersionedKind, VersionedResource
-from manager.embedded.apiserver.tls import Authority, new_authority, server_context
-from manager.embedded.auth.rbac import RbacAuthorizer
-from manager.embedded.policies import AdmissionRequest
-from manager.embedded.storage.store import Store, StoreKey
-from manager.embedded.webhooks import Unanswered, Webhooks, answered, ask
-from manager.embedded.webhooks.review import CallResult, WebhookCall
-from manager.embedded.webhooks.webhooks import CONFIGURATIONS
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.meta.attributes import MASTERS, User
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.apimachinery.policies.request import Operation, VersionedKind, VersionedResource
+from copyhold.manager.embedded.apiserver.tls import Authority, new_authority, server_context
+from copyhold.manager.embedded.auth.rbac import RbacAuthorizer
+from copyhold.manager.embedded.policies import AdmissionRequest
+from copyhold.manager.embedded.storage.store import Store, StoreKey
+from copyhold.manager.embedded.webhooks import Unanswered, Webhooks, answered, ask
+from copyhold.manager.embedded.webhooks.review import CallResult, WebhookCall
+from copyhold.manager.embedded.webhooks.webhooks import CONFIGURATIONS
 from tests.manager.embedded.auth.stored import named
 
 ADMIN = User("admin", groups=(MASTERS,))

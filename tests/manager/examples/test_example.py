@@ -5,11 +5,11 @@ from pathlib import Path
 import pytest
 import yaml
 
-from apis.intent import Family, Identity
-from apis.meta import Model
-from apis.problems import Invalid
-from manager.client.examples.example import example, script, setup
-from manager.client.examples.script import (
+from copyhold.apis.intent import Family, Identity
+from copyhold.apis.meta import Model
+from copyhold.apis.problems import Invalid
+from copyhold.manager.client.examples.example import example, script, setup
+from copyhold.manager.client.examples.script import (
     Approve,
     ConditionIs,
     Expect,

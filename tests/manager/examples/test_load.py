@@ -4,10 +4,10 @@ from pathlib import Path
 
 import pytest
 
-from apis.intent import Family, Identity
-from apis.problems import Invalid
-from manager.client.examples import catalog
-from manager.client.examples.load import load
+from copyhold.apis.intent import Family, Identity
+from copyhold.apis.problems import Invalid
+from copyhold.manager.client.examples import catalog
+from copyhold.manager.client.examples.load import load
 
 OBJECTS = """
 {apiVersion: copyhold.dev/v1alpha1, kind: ResourcePermit, metadata: {name: a, namespace: shop}}

@@ -2,8 +2,8 @@
 
 from pathlib import Path
 
-from manager.client.examples.example import example
-from manager.client.examples.roles import SHIPPED
+from copyhold.manager.client.examples.example import example
+from copyhold.manager.client.examples.roles import SHIPPED
 
 ROOT = Path(__file__).parents[3]
 

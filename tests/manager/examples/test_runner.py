@@ -12,8 +12,8 @@ from xml.etree import ElementTree
 import pytest
 from click.testing import CliRunner, Result
 
-from apis.meta import ACCOUNTS_NAMESPACE
-from manager.cli.commands import main
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE
+from copyhold.manager.cli.commands import main
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.tether import tethered
 from tests.support.timeouts import scaled
@@ -197,7 +197,7 @@ def test_example_is_refused_while_a_controller_runs(run: Play, folder: Folder, n
 @pytest.mark.soak
 def test_interrupted_example_is_cleaned_up(kubeconfig: str, folder: Folder, name: str, api: Api) -> None:
     place = folder(f"- expect: {{absent: {{apiVersion: v1, kind: Namespace, name: {name}}}, within: 1h}}\n")
-    given = tethered(sys.executable, "-m", "manager.cli", "test", str(place), "--kubeconfig", kubeconfig)
+    given = tethered(sys.executable, "-m", "copyhold", "test", str(place), "--kubeconfig", kubeconfig)
     with subprocess.Popen(given, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, cwd=ROOT) as process:
         assert process.stdout is not None
         assert any("set up" in line for line in process.stdout)

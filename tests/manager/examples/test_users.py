@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from manager.client.examples.load import example_users, load
+from copyhold.manager.client.examples.load import example_users, load
 
 FOLDER = str(Path(__file__).parents[3] / "examples" / "permit-two-person")
 

@@ -8,12 +8,12 @@ import pytest
 import yaml
 from click.testing import CliRunner, Result
 
-from apis.kind import Parent
-from apis.meta import Key, Manifest
-from apis.problems import Gone
-from apis.record import Record
-from manager.cli.commands import main
-from manager.client.inspect.plan import Inventories
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Gone
+from copyhold.apis.record import Record
+from copyhold.manager.cli.commands import main
+from copyhold.manager.client.inspect.plan import Inventories
 from tests.support.api import ref
 from tests.support.instances import single, spread, template
 from tests.support.stage import Stage, config_map, group

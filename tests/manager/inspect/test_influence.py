@@ -7,9 +7,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.intent import Family
-from manager.client.inspect.influence import others, with_parameter
-from policy.kube.goscalars import is_bool, is_float
+from copyhold.apis.intent import Family
+from copyhold.manager.client.inspect.influence import others, with_parameter
+from copyhold.policy.kube.goscalars import is_bool, is_float
 from tests.support.instances import template
 
 VALUES = st.recursive(

@@ -2,8 +2,8 @@
 
 import pytest
 
-from manager.client.inspect.inputs import InputErrors, check_enabled, check_fields, check_served
-from manager.dryrun.manifests import Found
+from copyhold.manager.client.inspect.inputs import InputErrors, check_enabled, check_fields, check_served
+from copyhold.manager.dryrun.manifests import Found
 
 NATIVE = "copyhold.dev/v1alpha1"
 

@@ -11,23 +11,23 @@ import pytest
 import yaml
 from click.testing import CliRunner, Result
 
-from apis.intent import Identity
-from apis.meta import GROUP, PAUSE_ROLLOUT, Manifest
-from apis.problems import Blocked, Forbidden, Invalid, Problem
-from apis.reasons import Reason
-from manager.cli.commands import main
-from manager.cli.plan_output import document, lines
-from manager.client.inspect.plan import Planner, plan, select_parents
-from manager.client.inspect.plan_report import COUNTS, PlannedTarget, PlanReport, PlanState, exit_code, summary
-from manager.dryrun.folder import Folder, Found, openapi
-from manager.dryrun.preview import FieldChange, OfflinePreview, Preview
-from manager.reconcile.planning.plan_context import UnitProblem
-from manager.render.coercion import Schemas
-from manager.render.pool import Renderer
-from policy.account import Accounts
-from policy.inventory.items import status_items
-from policy.plan.decide import Decision, Verb
-from policy.settings import assumed_settings
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import GROUP, PAUSE_ROLLOUT, Manifest
+from copyhold.apis.problems import Blocked, Forbidden, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.cli.commands import main
+from copyhold.manager.cli.plan_output import document, lines
+from copyhold.manager.client.inspect.plan import Planner, plan, select_parents
+from copyhold.manager.client.inspect.plan_report import COUNTS, PlannedTarget, PlanReport, PlanState, exit_code, summary
+from copyhold.manager.dryrun.folder import Folder, Found, openapi
+from copyhold.manager.dryrun.preview import FieldChange, OfflinePreview, Preview
+from copyhold.manager.reconcile.planning.plan_context import UnitProblem
+from copyhold.manager.render.coercion import Schemas
+from copyhold.manager.render.pool import Renderer
+from copyhold.policy.account import Accounts
+from copyhold.policy.inventory.items import status_items
+from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.settings import assumed_settings
 from tests.support.api import ref
 from tests.support.build import ME, OWNER, applied, entry, item, live, parent, record, stored, want
 from tests.support.stage import Stage, config_map, group

@@ -4,12 +4,12 @@ from datetime import UTC, datetime
 
 import pytest
 
-from apis import capsule
-from apis.meta import Key, Ref
-from apis.problems import Invalid
-from manager.dryrun.deletions import without_objects
-from manager.dryrun.folder import Folder, Found
-from policy.tenancy import TenantSource
+from copyhold.apis import capsule
+from copyhold.apis.meta import Key, Ref
+from copyhold.apis.problems import Invalid
+from copyhold.manager.dryrun.deletions import without_objects
+from copyhold.manager.dryrun.folder import Folder, Found
+from copyhold.policy.tenancy import TenantSource
 from tests.support.api import ref
 from tests.support.capsule import capsule_manager, capsule_tenant, member_namespace
 from tests.support.stage import VERSION, config_map, group

@@ -3,9 +3,9 @@
 import pytest
 from click.testing import CliRunner
 
-from apis.meta import GROUP
-from apis.problems import Forbidden
-from manager.cli.commands import main
+from copyhold.apis.meta import GROUP
+from copyhold.apis.problems import Forbidden
+from copyhold.manager.cli.commands import main
 from tests.support import templates
 from tests.support.api import ref
 from tests.support.stage import RBAC, config_map, group

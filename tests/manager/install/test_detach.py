@@ -4,10 +4,10 @@ from pathlib import Path
 
 import pytest
 
-from apis.crd import crd
-from apis.kind import EVERY, kinds
-from apis.meta import FINALIZER
-from manager.admission.sync import keep as keep_policies
+from copyhold.apis.crd import crd
+from copyhold.apis.kind import EVERY, kinds
+from copyhold.apis.meta import FINALIZER
+from copyhold.manager.admission.sync import keep as keep_policies
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.crds import install_crds

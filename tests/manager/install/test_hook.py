@@ -5,8 +5,8 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from manager.cli.commands import main
-from policy.kube.argocd import application_of, keeps_resources
+from copyhold.manager.cli.commands import main
+from copyhold.policy.kube.argocd import application_of, keeps_resources
 from tests.realserver.access import Access
 from tests.support.api import Manifest, eventually, ref
 from tests.support.embedded import beside

@@ -6,11 +6,11 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from apis.problems import Unavailable
-from manager.cli.commands import main
-from manager.client.install.hook_binding import bound_to_installation
-from manager.kube.client import ApiCluster
-from policy.kube.hook_job import is_hook_binding, is_left_over
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.cli.commands import main
+from copyhold.manager.client.install.hook_binding import bound_to_installation
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.policy.kube.hook_job import is_hook_binding, is_left_over
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, ref
 from tests.support.embedded import EmbeddedServer

@@ -4,17 +4,17 @@ from collections.abc import AsyncIterator
 
 import pytest
 
-from apis.intent import Family
-from apis.kind import NATIVE, kinds
-from apis.meta import Ref
-from apis.problems import Forbidden, Gone, Invalid
-from manager.app.connect import endpoint
-from manager.client.install.installer import Installed, install, remove
-from manager.embedded.cluster import Embedded
-from manager.kube.client import ApiCluster
-from manager.kube.dynamic import DynamicClient
-from manager.kube.resources import CRDS
-from manager.transport.client import Client
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import NATIVE, kinds
+from copyhold.apis.meta import Ref
+from copyhold.apis.problems import Forbidden, Gone, Invalid
+from copyhold.manager.app.connect import endpoint
+from copyhold.manager.client.install.installer import Installed, install, remove
+from copyhold.manager.embedded.cluster import Embedded
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.dynamic import DynamicClient
+from copyhold.manager.kube.resources import CRDS
+from copyhold.manager.transport.client import Client
 
 TENANT = {"apiVersion": "copyhold.dev/v1alpha1", "kind": "Tenant", "metadata": {"name": "solar"}}
 PLACE = Ref("", "v1", "ConfigMap", "default", "x")

@@ -2,12 +2,12 @@
 
 import pytest
 
-from apis.copyhold import globaltenantresource, resourcepermit
-from apis.kind import Parent
-from apis.meta import Ref
-from apis.record import Record
-from manager.client.install.obstacles import in_cordon
-from manager.client.install.uninstall import is_retained
+from copyhold.apis.copyhold import globaltenantresource, resourcepermit
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Ref
+from copyhold.apis.record import Record
+from copyhold.manager.client.install.obstacles import in_cordon
+from copyhold.manager.client.install.uninstall import is_retained
 from tests.support.api import ref
 from tests.support.stage import config_map, group
 

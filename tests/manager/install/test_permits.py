@@ -4,10 +4,10 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from apis.copyhold.resourcepermit import KIND
-from apis.kind import Parent
-from apis.problems import Forbidden, Unavailable
-from manager.client.install import permits
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Forbidden, Unavailable
+from copyhold.manager.client.install import permits
 
 
 @pytest.mark.parametrize(("problem", "left"), [(Forbidden("refused"), {"a"}), (Unavailable("no webhook"), {"a", "b"})])

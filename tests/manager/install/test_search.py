@@ -2,9 +2,9 @@
 
 from unittest.mock import AsyncMock
 
-from apis.problems import Expired
-from manager.client.install.search import search
-from manager.kube.interfaces import Listing, Resource
+from copyhold.apis.problems import Expired
+from copyhold.manager.client.install.search import search
+from copyhold.manager.kube.interfaces import Listing, Resource
 
 CONFIG_MAPS = Resource("", "v1", "ConfigMap", "configmaps", namespaced=True, verbs=frozenset({"list", "patch"}))
 

@@ -6,17 +6,17 @@ from pathlib import Path
 
 import pytest
 
-from apis.crd import crd
-from apis.intent import Family
-from apis.kind import NATIVE, Parent, kinds
-from apis.meta import Manifest
-from apis.reasons import Reason
-from manager.admission.sync import keep as keep_policies
-from manager.client.install import uninstall
-from manager.client.install.release import whoami
-from manager.client.install.uninstall import Only, UninstallFailure, alive, farewell
-from manager.kube.client import ApiCluster
-from policy.election.placeholders import PLACEHOLDERS
+from copyhold.apis.crd import crd
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import NATIVE, Parent, kinds
+from copyhold.apis.meta import Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.manager.admission.sync import keep as keep_policies
+from copyhold.manager.client.install import uninstall
+from copyhold.manager.client.install.release import whoami
+from copyhold.manager.client.install.uninstall import Only, UninstallFailure, alive, farewell
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.policy.election.placeholders import PLACEHOLDERS
 from tests.realserver.access import Access
 from tests.support.api import Api, eventually, ref
 from tests.support.embedded import EmbeddedServer, beside

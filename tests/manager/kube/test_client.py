@@ -11,16 +11,16 @@ from urllib.parse import parse_qs, urlsplit
 import orjson
 import pytest
 
-from apis.intent import Identity
-from apis.meta import Manifest
-from apis.problems import Blocked, Conflict, Expired, Forbidden, Gone, Invalid, Stale, Unavailable
-from apis.reasons import Reason
-from manager.kube.client import RESTARTS, ApiCluster
-from manager.kube.interfaces import Actor, Event, Listing, Resource
-from manager.kube.watch import SHORT, WatchState, follow
-from manager.kube.watch_view import Replace
-from manager.transport.client import Client
-from manager.transport.endpoint import Bearer, Endpoint, Response
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Conflict, Expired, Forbidden, Gone, Invalid, Stale, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.client import RESTARTS, ApiCluster
+from copyhold.manager.kube.interfaces import Actor, Event, Listing, Resource
+from copyhold.manager.kube.watch import SHORT, WatchState, follow
+from copyhold.manager.kube.watch_view import Replace
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.endpoint import Bearer, Endpoint, Response
 from tests.realserver.access import Access
 from tests.support.api import Api, ref
 from tests.support.timeouts import scaled
@@ -450,7 +450,7 @@ async def test_metadata_list_is_read_in_pages_from_an_api_server(
         names = [f"a{number}" for number in range(7)]
         for name in names:
             await cluster.create(resource, namespace, config_map(namespace, name, x="1") | {"kind": "ConfigMap"})
-        monkeypatch.setattr("manager.kube.client.PAGE", 3)
+        monkeypatch.setattr("copyhold.manager.kube.client.PAGE", 3)
         found = await cluster.list(resource, namespace, metadata=True)
         ours = [item for item in found.items if item["metadata"]["name"] in names]
         assert [item["metadata"]["name"] for item in ours] == names
@@ -541,7 +541,7 @@ async def test_list_from_an_api_server_is_complete_after_an_expired_token(
         names = [f"a{number}" for number in range(5)]
         for name in names:
             await cluster.create(resource, namespace, config_map(namespace, name))
-        monkeypatch.setattr("manager.kube.client.PAGE", 2)
+        monkeypatch.setattr("copyhold.manager.kube.client.PAGE", 2)
         request = cluster.client.request
         queries: list[str] = []
 

@@ -10,10 +10,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from manager.kube.client import ApiCluster
-from manager.kube.clock import DRIFT, ServerTime
-from manager.kube.interfaces import Resource
-from manager.transport.client import Client
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.clock import DRIFT, ServerTime
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.transport.client import Client
 from tests.realserver.access import Access
 from tests.support.controller import endpoint
 

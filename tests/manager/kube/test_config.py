@@ -13,13 +13,13 @@ from typing import Any
 
 import pytest
 
-from apis.problems import Invalid, Problem, Unavailable
-from manager.kube import config
-from manager.kube.auth import renewal
-from manager.kube.auth.resolve import resolve
-from manager.kube.client import ApiCluster
-from manager.kube.config import PACE, REREAD, Kubeconfig, TokenFile, in_cluster, load, read
-from manager.transport.client import Client
+from copyhold.apis.problems import Invalid, Problem, Unavailable
+from copyhold.manager.kube import config
+from copyhold.manager.kube.auth import renewal
+from copyhold.manager.kube.auth.resolve import resolve
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.config import PACE, REREAD, Kubeconfig, TokenFile, in_cluster, load, read
+from copyhold.manager.transport.client import Client
 from tests.realserver.access import Access
 
 Files = Callable[..., str]

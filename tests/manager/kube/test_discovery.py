@@ -7,10 +7,10 @@ from typing import Any
 import orjson
 import pytest
 
-from apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
-from apis.reasons import Reason
-from manager.kube.discovery import REFRESH_INTERVAL, Discovery, catalogue
-from manager.kube.interfaces import Resource
+from copyhold.apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.discovery import REFRESH_INTERVAL, Discovery, catalogue
+from copyhold.manager.kube.interfaces import Resource
 
 SERVICES = "/apis/apiregistration.k8s.io/v1/apiservices"
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.problems import (
+from copyhold.apis.problems import (
     AlreadyExists,
     Blocked,
     Conflict,
@@ -21,8 +21,8 @@ from apis.problems import (
     TooLarge,
     Unavailable,
 )
-from apis.reasons import Reason
-from manager.kube.errors import ANEW, LIMIT, PAGE_DELAY, RequestInfo, event_problem, problem, unexpected
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.errors import ANEW, LIMIT, PAGE_DELAY, RequestInfo, event_problem, problem, unexpected
 
 APPLY = RequestInfo("PATCH", "ConfigMap team/limits", "configmaps", apply=True)
 READ = RequestInfo("GET", "ConfigMap team/limits", "configmaps")

@@ -5,10 +5,10 @@ from functools import partial
 
 import pytest
 
-from apis.meta import RBAC
-from apis.problems import Stale
-from manager.kube.finalizers import set_finalizers
-from manager.kube.resources import RBAC_RESOURCES
+from copyhold.apis.meta import RBAC
+from copyhold.apis.problems import Stale
+from copyhold.manager.kube.finalizers import set_finalizers
+from copyhold.manager.kube.resources import RBAC_RESOURCES
 from tests.realserver.access import ADMIN
 from tests.support.api import ref
 from tests.support.manager.people import rule

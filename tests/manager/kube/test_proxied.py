@@ -9,15 +9,15 @@ from urllib.parse import urlsplit
 import orjson
 import pytest
 
-from apis.meta import Ref
-from apis.problems import AlreadyExists, Gone, Unavailable
-from manager.kube import retries, warnings
-from manager.kube.client import ApiCluster
-from manager.kube.dynamic import DynamicClient
-from manager.kube.errors import RequestInfo
-from manager.kube.interfaces import Resource
-from manager.transport.client import Client
-from manager.transport.endpoint import Bearer, Endpoint
+from copyhold.apis.meta import Ref
+from copyhold.apis.problems import AlreadyExists, Gone, Unavailable
+from copyhold.manager.kube import retries, warnings
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.dynamic import DynamicClient
+from copyhold.manager.kube.errors import RequestInfo
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.endpoint import Bearer, Endpoint
 from tests.realserver.access import Access
 from tests.support.api import ref
 from tests.support.fault_proxy import BODIES, STATUSES, Fault, FaultProxy, first

@@ -2,10 +2,10 @@
 
 import pytest
 
-from apis.problems import Invalid
-from manager.dryrun.builtin_kinds import well_known
-from manager.kube.interfaces import Resource
-from manager.kube.restmapper import the_one
+from copyhold.apis.problems import Invalid
+from copyhold.manager.dryrun.builtin_kinds import well_known
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.kube.restmapper import the_one
 
 SERVED = (
     Resource("", "v1", "Service", "services", True, short_names=("svc",)),

@@ -6,12 +6,12 @@ from unittest.mock import AsyncMock
 import pytest
 from click.testing import CliRunner
 
-from apis.problems import Blocked, Forbidden
-from manager.app.replica import replica
-from manager.app.settings import Settings
-from manager.cli.commands import main
-from manager.kube.client import ApiCluster
-from manager.kube.version import check_version
+from copyhold.apis.problems import Blocked, Forbidden
+from copyhold.manager.app.replica import replica
+from copyhold.manager.app.settings import Settings
+from copyhold.manager.cli.commands import main
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.version import check_version
 
 MESSAGE = "the API server is Kubernetes 1.30, and Copyhold needs 1.31 or newer: upgrade the cluster"
 

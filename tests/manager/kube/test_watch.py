@@ -7,13 +7,13 @@ from typing import Any
 
 import pytest
 
-from apis.problems import Blocked, Expired, Forbidden, Gone, Problem, Unavailable
-from apis.reasons import Reason
-from manager.kube.interfaces import Event, Listing, Resource
-from manager.kube.watch import FIRST, LAST, NOT_INSTALLED, Outage, WatchState, follow
-from manager.kube.watch_view import Replace, places_of
-from manager.transport.connections import Interrupted
-from policy.kube import history
+from copyhold.apis.problems import Blocked, Expired, Forbidden, Gone, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.interfaces import Event, Listing, Resource
+from copyhold.manager.kube.watch import FIRST, LAST, NOT_INSTALLED, Outage, WatchState, follow
+from copyhold.manager.kube.watch_view import Replace, places_of
+from copyhold.manager.transport.connections import Interrupted
+from copyhold.policy.kube import history
 from tests.support.manager.scripted_watch import CONFIG_MAP, Script, item, listing
 
 

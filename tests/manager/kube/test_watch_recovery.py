@@ -2,9 +2,9 @@
 
 import pytest
 
-from apis.problems import Unavailable
-from manager.kube.interfaces import Event, Listing
-from manager.kube.watch import RESUMES, WatchState
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.kube.interfaces import Event, Listing
+from copyhold.manager.kube.watch import RESUMES, WatchState
 from tests.support.manager.scripted_watch import Script, Step, item, listing
 
 BEFORE = listing(50, item("a", 40))

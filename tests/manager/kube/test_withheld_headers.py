@@ -7,12 +7,12 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from apis.problems import Unavailable
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Resource
-from manager.kube.watch import WatchState, follow
-from manager.transport.client import Client
-from manager.transport.endpoint import Bearer, Endpoint
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.kube.watch import WatchState, follow
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.endpoint import Bearer, Endpoint
 from tests.realserver.access import Access
 from tests.support.api import Api, eventually, ref
 from tests.support.fault_proxy import is_watch
@@ -28,7 +28,7 @@ Proxied = tuple[WithholdingProxy, Client]
 @pytest.fixture
 async def proxied(server: Access, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Proxied]:
     """The proxy, and a client behind it."""
-    monkeypatch.setattr("manager.kube.client.HEADER_SECONDS", 0.1)
+    monkeypatch.setattr("copyhold.manager.kube.client.HEADER_SECONDS", 0.1)
     with closing(WithholdingProxy(server)) as proxy:
         client = Client(Endpoint("127.0.0.1", urlsplit(proxy.url).port, credentials=Bearer(server.token)))
         yield proxy, client

@@ -12,12 +12,12 @@ import pytest
 import yaml
 
 import copyhold
-from apis.copyhold.policy import ResourcePolicy
-from apis.intent import CALLER, Identity
-from manager import api
-from manager.library.arguments import check_condition_type, identity_of
-from manager.library.objects import given_owner, manifest_of
-from policy.owner_status import SCHEMA
+from copyhold.apis.copyhold.policy import ResourcePolicy
+from copyhold.apis.intent import CALLER, Identity
+from copyhold.manager import api
+from copyhold.manager.library.arguments import check_condition_type, identity_of
+from copyhold.manager.library.objects import given_owner, manifest_of
+from copyhold.policy.owner_status import SCHEMA
 from tests.docs.pages import DOCS, blocks
 from tests.support.library import EXAMPLE
 
@@ -48,11 +48,19 @@ def test_the_manual_the_example_and_the_error_have_the_same_schema() -> None:
 @pytest.mark.soak
 def test_the_api_loads_no_cli_web_server_or_embedded_cluster() -> None:
     """pytest imports `copyhold.testing` at every start, so that module must load nothing of the product."""
-    code = "import sys, copyhold.testing; print('manager' in sys.modules); from copyhold import *; print(*sys.modules)"
+    code = "import sys, copyhold.testing; print('copyhold.manager' in sys.modules); from copyhold import *; print(*sys.modules)"
     early, *modules = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout.split()
-    unwanted = ("click", "aiohttp", "jinja2", "manager.cli", "manager.embedded", "manager.transport.server", "manager.app")
+    unwanted = (
+        "click",
+        "aiohttp",
+        "jinja2",
+        "copyhold.manager.cli",
+        "copyhold.manager.embedded",
+        "copyhold.manager.transport.server",
+        "copyhold.manager.app",
+    )
     assert (early, [name for name in unwanted if name in modules]) == ("False", [])
-    assert "manager.api" in modules
+    assert "copyhold.manager.api" in modules
 
 
 def test_a_policy_has_the_fields_and_defaults_of_the_crd() -> None:

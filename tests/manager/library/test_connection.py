@@ -17,10 +17,10 @@ from kubernetes import client, config, dynamic
 from kubernetes.config.incluster_config import InClusterConfigLoader
 
 import copyhold
-from apis.problems import Unavailable
-from manager.library.connection import endpoint_of
-from manager.transport.client import Client
-from manager.transport.proxy import basic
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.library.connection import endpoint_of
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.proxy import basic
 from tests.manager.kube.auth.conftest import echo_host, setting, tls
 from tests.manager.kube.auth.setting import ALICE, BOB, CANARY, OTHER, ROOT, Setting, echo, encoded, shown
 from tests.realserver.access import Access

@@ -5,7 +5,7 @@ from itertools import chain
 import pytest
 
 from copyhold import Group, InvalidInput, Policy
-from manager.library.iterators import listed
+from copyhold.manager.library.iterators import listed
 
 TRANSPARENT = {
     "generator": lambda values: (each for each in values),

@@ -15,9 +15,9 @@ import pytest
 from pydantic import BaseModel, ConfigDict, Field, RootModel, SecretBytes, SecretStr, create_model, field_serializer
 
 import copyhold
-from apis.meta import Manifest, Ref
-from manager.apimachinery.kinds.types import facts
-from manager.library.objects import GivenOwner, given_owner, is_object, manifest_of
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.manager.apimachinery.kinds.types import facts
+from copyhold.manager.library.objects import GivenOwner, given_owner, is_object, manifest_of
 
 PLACE = ("groups", 0, "targets", 1)
 NOON = datetime(2026, 1, 2, 12, tzinfo=UTC)
@@ -291,7 +291,7 @@ def test_a_conversion_imports_no_client() -> None:
     """The API classes of the official client take seconds to import."""
     code = """
 import sys
-from manager.library.objects import manifest_of
+from copyhold.manager.library.objects import manifest_of
 manifest_of({"kind": "Secret"}, (), "")
 assert not {"kubernetes", "kr8s", "lightkube"} & set(sys.modules)
 from kubernetes.client import V1Secret
@@ -309,7 +309,7 @@ from kubernetes.client import V1ConfigMap, V1Secret
 from kubernetes.dynamic.resource import ResourceField, ResourceInstance
 from lightkube.generic_resource import GenericNamespacedResource
 from lightkube.resources.core_v1 import ConfigMap, Namespace, Secret
-from manager.library.objects import KubernetesObject
+from copyhold.manager.library.objects import KubernetesObject
 
 def apply(targets: Sequence[KubernetesObject]) -> None: ...
 

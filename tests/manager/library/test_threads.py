@@ -7,8 +7,8 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 import copyhold
-from manager.library import threads
-from manager.library.threads import LoopThread, check_may_block, turn
+from copyhold.manager.library import threads
+from copyhold.manager.library.threads import LoopThread, check_may_block, turn
 
 
 async def test_calls_run_in_order_and_cancelling_one_lets_no_call_overtake():

@@ -7,14 +7,14 @@ from typing import Any
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from apis.meta import Manifest
-from manager.permits.signing import ed25519
-from manager.permits.signing.verify import FindingPart, check
-from policy.permits.audit.trail import append, seal_text
-from policy.permits.phases import manager_steps
-from policy.permits.phases.lifecycle import apply_request
-from policy.permits.phases.snapshot import Snapshot
-from policy.permits.phases.transition import Transition
+from copyhold.apis.meta import Manifest
+from copyhold.manager.permits.signing import ed25519
+from copyhold.manager.permits.signing.verify import FindingPart, check
+from copyhold.policy.permits.audit.trail import append, seal_text
+from copyhold.policy.permits.phases import manager_steps
+from copyhold.policy.permits.phases.lifecycle import apply_request
+from copyhold.policy.permits.phases.snapshot import Snapshot
+from copyhold.policy.permits.phases.transition import Transition
 
 START = datetime(2026, 3, 1, 12, 0, 0, tzinfo=UTC)
 UID = "0b3c5a1e-0000-4000-8000-000000000001"

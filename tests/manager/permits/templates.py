@@ -2,9 +2,9 @@
 
 from typing import Any
 
-from apis.copyhold.globalresourcepermittemplate import KIND as GLOBAL
-from apis.copyhold.resourcepermittemplate import KIND as LOCAL
-from apis.meta import Manifest
+from copyhold.apis.copyhold.globalresourcepermittemplate import KIND as GLOBAL
+from copyhold.apis.copyhold.resourcepermittemplate import KIND as LOCAL
+from copyhold.apis.meta import Manifest
 
 TARGET = {
     "apiVersion": "v1",

@@ -6,11 +6,11 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from apis.problems import Invalid
-from manager.cli.permit.options import Access
-from manager.embedded.apiserver.tls import new_authority
-from manager.kube.config import in_cluster, load
-from manager.transport.endpoint import As, Bearer
+from copyhold.apis.problems import Invalid
+from copyhold.manager.cli.permit.options import Access
+from copyhold.manager.embedded.apiserver.tls import new_authority
+from copyhold.manager.kube.config import in_cluster, load
+from copyhold.manager.transport.endpoint import As, Bearer
 
 CONFIG = {
     "apiVersion": "v1",
@@ -75,7 +75,7 @@ def test_name_that_is_invalid_in_a_header_is_refused(name: str) -> None:
 async def test_namespace_is_chosen_as_in_kubectl(
     tmp_path: Path, monkeypatch, option: str, context: str | None, meant: str
 ) -> None:
-    monkeypatch.setattr("manager.kube.version.check_version", AsyncMock())  # the kubeconfig names no running server
+    monkeypatch.setattr("copyhold.manager.kube.version.check_version", AsyncMock())  # the kubeconfig names no running server
     home = {"cluster": "k", "user": "u"} | ({"namespace": context} if context else {})
     path = tmp_path / "config"
     path.write_text(json.dumps(CONFIG | {"contexts": [{"name": "c", "context": home}]}))

@@ -4,11 +4,11 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from manager.app.publisher import settings_of
-from manager.client.permits.identity import comparable
-from policy.permits.approval.actors import same
-from policy.platforms import PRESETS
-from policy.settings import ControllerSettings
+from copyhold.manager.app.publisher import settings_of
+from copyhold.manager.client.permits.identity import comparable
+from copyhold.policy.permits.approval.actors import same
+from copyhold.policy.platforms import PRESETS
+from copyhold.policy.settings import ControllerSettings
 
 
 @pytest.mark.parametrize("platform", ["eks", "none"])

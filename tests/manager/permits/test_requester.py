@@ -5,10 +5,10 @@ from dataclasses import dataclass
 
 import pytest
 
-from apis.meta import Manifest
-from manager.kube.interfaces import Listing
-from manager.permits.webhook.lookups import Lookups
-from policy.permits.errors import Refused
+from copyhold.apis.meta import Manifest
+from copyhold.manager.kube.interfaces import Listing
+from copyhold.manager.permits.webhook.lookups import Lookups
+from copyhold.policy.permits.errors import Refused
 from tests.policy.permits.build import permit
 
 LOGIN = {"username": "alice", "groups": ["dev"], "extra": {"oid": ["1"]}}

@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from apis.record import SHARED
-from manager.reconcile.planning.plan_context import UnitProblem
-from manager.reconcile.pruning.certainty import confirm_removals
-from policy.tenancy import tenancy
+from copyhold.apis.record import SHARED
+from copyhold.manager.reconcile.planning.plan_context import UnitProblem
+from copyhold.manager.reconcile.pruning.certainty import confirm_removals
+from copyhold.policy.tenancy import tenancy
 from tests.support.build import ME, parent, want
 from tests.support.policy.tenancy import WORLD, space, tenant
 from tests.support.pruning import BINDING, MAP, NOW, TERMINATING

@@ -4,11 +4,11 @@ import asyncio
 
 import pytest
 
-from apis.copyhold.tenant import KIND as TENANT
-from manager.controller.cache import Cache
-from manager.controller.current_tenancy import TenancyBarrier, current_tenancy
-from manager.controller.handlers import resource_of
-from manager.kube.resources import NAMESPACES
+from copyhold.apis.copyhold.tenant import KIND as TENANT
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.current_tenancy import TenancyBarrier, current_tenancy
+from copyhold.manager.controller.handlers import resource_of
+from copyhold.manager.kube.resources import NAMESPACES
 from tests.support.policy.tenancy import space, tenant
 from tests.support.removals import Read, Readable
 

@@ -6,18 +6,18 @@ from unittest.mock import Mock
 
 import pytest
 
-from apis.problems import Invalid, Unavailable
-from apis.reasons import Reason
-from apis.record import PendingChange
-from manager.common.plan_memory import PlanMemory
-from manager.reconcile.interruption import Interruption
-from manager.reconcile.pruning import early_revocation
-from manager.reconcile.pruning.early_revocation import revoke_early_without_saving, revoking_if_slow
-from manager.transport.client import REVOKING
-from policy.plan.decision import Decision, Item, Verb
-from policy.removal.budget import FLOOR
-from policy.settings import ControllerSettings
-from policy.tenancy import tenancy
+from copyhold.apis.problems import Invalid, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import PendingChange
+from copyhold.manager.common.plan_memory import PlanMemory
+from copyhold.manager.reconcile.interruption import Interruption
+from copyhold.manager.reconcile.pruning import early_revocation
+from copyhold.manager.reconcile.pruning.early_revocation import revoke_early_without_saving, revoking_if_slow
+from copyhold.manager.transport.client import REVOKING
+from copyhold.policy.plan.decision import Decision, Item, Verb
+from copyhold.policy.removal.budget import FLOOR
+from copyhold.policy.settings import ControllerSettings
+from copyhold.policy.tenancy import tenancy
 from tests.support.build import ME, OTHER, parent, record
 from tests.support.policy.tenancy import space, tenant
 from tests.support.pruning import ACCOUNT, BINDING, ENDED, NOW
@@ -36,7 +36,7 @@ EDITS = pytest.mark.parametrize(("targets", "staying"), [([BOB], {"bob"}), ([], 
 @pytest.fixture(autouse=True)
 def small_batches(monkeypatch):
     """Each namespace is a batch."""
-    monkeypatch.setattr("policy.agenda.batching.BATCH", 1)
+    monkeypatch.setattr("copyhold.policy.agenda.batching.BATCH", 1)
 
 
 async def queued(scene):
@@ -51,7 +51,7 @@ async def blocked(scene):
 async def slow(scene, interruption=None):
     """A reconcile that hangs until a revocation has started beside it."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("manager.reconcile.pruning.early_revocation.SLOW", 0)
+        patch.setattr("copyhold.manager.reconcile.pruning.early_revocation.SLOW", 0)
         interruption = interruption or Interruption(scene.ctx.scheduler, scene.current)
         async with revoking_if_slow(scene.ctx, scene.current, interruption) as result:
             await asyncio.sleep(0)

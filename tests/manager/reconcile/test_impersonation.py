@@ -2,8 +2,8 @@
 
 import pytest
 
-from apis.intent import Identity
-from manager.reconcile.impersonation import VALIDITY, Impersonation
+from copyhold.apis.intent import Identity
+from copyhold.manager.reconcile.impersonation import VALIDITY, Impersonation
 
 RUNNERS = [Identity(namespace, "runner") for namespace in "abcd"]
 

@@ -8,10 +8,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.instance_keys import OUTPUT_FINALIZER
-from apis.meta import MANAGED, PARENT_PREFIX, Key
-from manager.reconcile.planning.index import TargetIndex
-from policy.ssa.ownership import Holding, Live, observe
+from copyhold.apis.instance_keys import OUTPUT_FINALIZER
+from copyhold.apis.meta import MANAGED, PARENT_PREFIX, Key
+from copyhold.manager.reconcile.planning.index import TargetIndex
+from copyhold.policy.ssa.ownership import Holding, Live, observe
 from tests.support import build
 from tests.support.build import FIELDS, ME, OTHER, applied, hold, live, stored
 

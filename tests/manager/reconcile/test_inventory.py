@@ -7,17 +7,17 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from apis.kind import Parent, find
-from apis.meta import FINALIZER, Key, Manifest, Ref
-from apis.problems import Blocked, Gone, Stale, Unavailable
-from apis.reasons import Reason
-from apis.record import PendingChange, Record
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Resource
-from manager.reconcile.storage.inventory import Inventory, merge_patch
-from manager.reconcile.storage.leftovers import sweep
-from policy.plan.save_order import AT_ONCE
-from policy.record_index import RecordIndex
+from copyhold.apis.kind import Parent, find
+from copyhold.apis.meta import FINALIZER, Key, Manifest, Ref
+from copyhold.apis.problems import Blocked, Gone, Stale, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import PendingChange, Record
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.reconcile.storage.inventory import Inventory, merge_patch
+from copyhold.manager.reconcile.storage.leftovers import sweep
+from copyhold.policy.plan.save_order import AT_ONCE
+from copyhold.policy.record_index import RecordIndex
 from tests.realserver.access import Access
 from tests.support.objects import Fault, Objects, no_fault
 from tests.support.real import connect

@@ -6,16 +6,16 @@ from typing import Any, cast
 
 import pytest
 
-from apis.intent import Identity
-from apis.meta import Key, Manifest
-from apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
-from apis.reasons import Reason
-from manager.kube.interfaces import Actor, ClusterReader, Resource
-from manager.kube.resources import NAMESPACES
-from manager.reconcile.planning.index import TargetIndex
-from manager.reconcile.planning.live import LiveReader, resource_of
-from policy.ssa.ownership import observe
-from policy.tenancy import Tenancy
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.interfaces import Actor, ClusterReader, Resource
+from copyhold.manager.kube.resources import NAMESPACES
+from copyhold.manager.reconcile.planning.index import TargetIndex
+from copyhold.manager.reconcile.planning.live import LiveReader, resource_of
+from copyhold.policy.ssa.ownership import observe
+from copyhold.policy.tenancy import Tenancy
 from tests.support.build import MANAGER, ME, OTHER, hold, live, record, stored, want
 
 WANT = want()

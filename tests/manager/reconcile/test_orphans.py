@@ -2,9 +2,9 @@
 
 import pytest
 
-from manager.reconcile.planning.plan_context import UnitProblem
-from manager.reconcile.pruning.orphans import match_orphans
-from policy.removal.orphaning import orphan_groups
+from copyhold.manager.reconcile.planning.plan_context import UnitProblem
+from copyhold.manager.reconcile.pruning.orphans import match_orphans
+from copyhold.policy.removal.orphaning import orphan_groups
 from tests.support.build import ME, record, want
 from tests.support.pruning import BINDING, MAP, NOW
 from tests.support.removals import BROKEN, RemovalScene

@@ -4,13 +4,13 @@ from dataclasses import replace
 
 import pytest
 
-from apis.problems import Unavailable
-from manager.reconcile.planning.peers import Peers
-from manager.reconcile.planning.plan_context import UnitProblem
-from policy.plan.subjects import Person, Subjects
-from policy.removal.evidence import Claim
-from policy.ssa.lineage import Lineage
-from policy.tenancy import tenancy
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.reconcile.planning.peers import Peers
+from copyhold.manager.reconcile.planning.plan_context import UnitProblem
+from copyhold.policy.plan.subjects import Person, Subjects
+from copyhold.policy.removal.evidence import Claim
+from copyhold.policy.ssa.lineage import Lineage
+from copyhold.policy.tenancy import tenancy
 from tests.support.build import OTHER, hold, item, parent, record, want
 from tests.support.policy.tenancy import space, tenant
 from tests.support.pruning import CONTROLLER, ENDED, MAP, NOW, TERMINATING, permit

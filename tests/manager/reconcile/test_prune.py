@@ -5,19 +5,26 @@ from datetime import timedelta
 
 import pytest
 
-from apis.meta import CONFIRM_PRUNE, FINALIZER, MANAGED
-from apis.problems import Unavailable
-from apis.reasons import Reason
-from apis.record import PendingChange
-from manager.reconcile.pruning.prune import OUTDATED_DELAY, poll_removals, prune, prune_all, record_choices, remaining_bindings
-from manager.reconcile.state import WHOLE
-from policy.removal.confirmations import delays, is_confirmed
-from policy.removal.evidence import NO_APPLIES
-from policy.removal.handover import SHORT_WAIT
-from policy.removal.orphaning import orphan_groups
-from policy.settings import ControllerSettings
-from policy.ssa.lineage import Lineage
-from policy.tenancy import tenancy
+from copyhold.apis.meta import CONFIRM_PRUNE, FINALIZER, MANAGED
+from copyhold.apis.problems import Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import PendingChange
+from copyhold.manager.reconcile.pruning.prune import (
+    OUTDATED_DELAY,
+    poll_removals,
+    prune,
+    prune_all,
+    record_choices,
+    remaining_bindings,
+)
+from copyhold.manager.reconcile.state import WHOLE
+from copyhold.policy.removal.confirmations import delays, is_confirmed
+from copyhold.policy.removal.evidence import NO_APPLIES
+from copyhold.policy.removal.handover import SHORT_WAIT
+from copyhold.policy.removal.orphaning import orphan_groups
+from copyhold.policy.settings import ControllerSettings
+from copyhold.policy.ssa.lineage import Lineage
+from copyhold.policy.tenancy import tenancy
 from tests.support.build import ME, OTHER, parent, record, want
 from tests.support.policy.tenancy import space, tenant
 from tests.support.pruning import BINDING, ENDED, MAP, TERMINATING, save_nothing

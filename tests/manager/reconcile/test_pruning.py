@@ -6,30 +6,30 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from apis.intent import Deletion, ScopeKind, WriteOptions
-from apis.meta import FINALIZER
-from apis.problems import Blocked, Forbidden, Invalid, QuotaExceeded, Unavailable
-from apis.reasons import Reason
-from apis.record import SHARED
-from manager.library.expiry import note_ends, prune_ended
-from manager.library.scheduler import SingleCall
-from manager.reconcile.hooks import NATIVE
-from manager.reconcile.planning.peers import Peers, _can_join
-from manager.reconcile.planning.unresolved import is_certainly_unwanted
-from manager.reconcile.pruning.finalize import finalize, give_up_without_account, prune_without_finalizer
-from manager.reconcile.pruning.orphans import match_orphans
-from manager.reconcile.pruning.prune import OUTDATED_DELAY, prune, prune_all, record_choices
-from manager.reconcile.pruning.revocation import _remove_people, unrendered_bindings
-from manager.reconcile.rendering.desired import Rendering
-from manager.reconcile.state import WHOLE
-from policy.account import Accounts
-from policy.plan.decide import decide
-from policy.plan.order import Plan
-from policy.plan.subjects import Person
-from policy.removal.evidence import NO_APPLIES, Claim
-from policy.removal.handover import SHORT_WAIT
-from policy.settings import ControllerSettings
-from policy.ssa.ownership import observe
+from copyhold.apis.intent import Deletion, ScopeKind, WriteOptions
+from copyhold.apis.meta import FINALIZER
+from copyhold.apis.problems import Blocked, Forbidden, Invalid, QuotaExceeded, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED
+from copyhold.manager.library.expiry import note_ends, prune_ended
+from copyhold.manager.library.scheduler import SingleCall
+from copyhold.manager.reconcile.hooks import NATIVE
+from copyhold.manager.reconcile.planning.peers import Peers, _can_join
+from copyhold.manager.reconcile.planning.unresolved import is_certainly_unwanted
+from copyhold.manager.reconcile.pruning.finalize import finalize, give_up_without_account, prune_without_finalizer
+from copyhold.manager.reconcile.pruning.orphans import match_orphans
+from copyhold.manager.reconcile.pruning.prune import OUTDATED_DELAY, prune, prune_all, record_choices
+from copyhold.manager.reconcile.pruning.revocation import _remove_people, unrendered_bindings
+from copyhold.manager.reconcile.rendering.desired import Rendering
+from copyhold.manager.reconcile.state import WHOLE
+from copyhold.policy.account import Accounts
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.plan.subjects import Person
+from copyhold.policy.removal.evidence import NO_APPLIES, Claim
+from copyhold.policy.removal.handover import SHORT_WAIT
+from copyhold.policy.settings import ControllerSettings
+from copyhold.policy.ssa.ownership import observe
 from tests.support.build import ME, OTHER, OWNER, hold, item, live, parent, record, want
 from tests.support.policy.tenancy import WORLD, intent
 from tests.support.pruning import ACCOUNT, BINDING, ENDED, LATER, MAP, NOW, Scene, save_nothing
@@ -62,7 +62,7 @@ async def render_literally(plan_ctx, inputs, intent, owner, units, records, now)
 
 @pytest.fixture
 def scene(monkeypatch):
-    monkeypatch.setattr("manager.reconcile.planning.sample.render", render_literally)
+    monkeypatch.setattr("copyhold.manager.reconcile.planning.sample.render", render_literally)
     return Scene()
 
 
@@ -181,7 +181,7 @@ async def test_a_parent_with_another_condition_does_not_count_as_agreeing(scene)
 
 @pytest.mark.parametrize("few_namespaces", [0, 100])
 async def test_an_edit_that_the_watch_has_not_delivered_claims_a_target(scene, monkeypatch, few_namespaces):
-    monkeypatch.setattr("manager.reconcile.planning.peers.FEW_NAMESPACES", few_namespaces)
+    monkeypatch.setattr("copyhold.manager.reconcile.planning.peers.FEW_NAMESPACES", few_namespaces)
     scene.add_parent(other(group(config_map("unrelated")), **TENANT))
     scene.add_parent(other(generation=2, **TENANT), cached=False)
     assert await claims(scene)

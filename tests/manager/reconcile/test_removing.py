@@ -4,22 +4,22 @@ from dataclasses import replace
 
 import pytest
 
-from apis.instance_keys import DELETION_POLICY, OUTPUT_FINALIZER
-from apis.intent import WriteOptions
-from apis.meta import LISTS_PREFIX, ORPHANED, OVERRIDDEN_PREFIX, PARENT_PREFIX
-from apis.problems import Blocked, Forbidden, Invalid, QuotaExceeded, Rejected, Stale
-from apis.reasons import Reason
-from apis.record import PendingChange
-from manager.reconcile.actions.applying import _undo
-from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
-from manager.reconcile.actions.removing import orphan, remove
-from manager.reconcile.applying.executor import ACTIONS
-from manager.reconcile.applying.writing import _resolve_rejection
-from manager.reconcile.planning.live import resource_of
-from policy.plan.decide import Decision, Verb
-from policy.plan.ownership.peers import Proof
-from policy.ssa.ownership import observe
-from policy.ssa.payload import payload
+from copyhold.apis.instance_keys import DELETION_POLICY, OUTPUT_FINALIZER
+from copyhold.apis.intent import WriteOptions
+from copyhold.apis.meta import LISTS_PREFIX, ORPHANED, OVERRIDDEN_PREFIX, PARENT_PREFIX
+from copyhold.apis.problems import Blocked, Forbidden, Invalid, QuotaExceeded, Rejected, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import PendingChange
+from copyhold.manager.reconcile.actions.applying import _undo
+from copyhold.manager.reconcile.actions.outcome import ExecuteOptions, Outcome
+from copyhold.manager.reconcile.actions.removing import orphan, remove
+from copyhold.manager.reconcile.applying.executor import ACTIONS
+from copyhold.manager.reconcile.applying.writing import _resolve_rejection
+from copyhold.manager.reconcile.planning.live import resource_of
+from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.plan.ownership.peers import Proof
+from copyhold.policy.ssa.ownership import observe
+from copyhold.policy.ssa.payload import payload
 from tests.policy.permits.exceptions import objects
 from tests.support.build import INSTANCE, ME, OTHER, OWNER, hold, item, parent, record, want
 from tests.support.pruning import ACCOUNT, CONTROLLER, ENDED, MAP, NOW, TERMINATING, Scene, permit

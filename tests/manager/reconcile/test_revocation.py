@@ -5,14 +5,14 @@ from datetime import timedelta
 
 import pytest
 
-from apis.problems import Invalid, Unavailable
-from apis.reasons import Reason
-from manager.reconcile.pruning.early_revocation import forecast_bindings
-from manager.reconcile.pruning.revocation import revoke
-from manager.reconcile.state import WHOLE
-from policy.plan.subjects import EDITOR
-from policy.removal.handover import SHORT_WAIT
-from policy.ssa.ownership import observe
+from copyhold.apis.problems import Invalid, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.reconcile.pruning.early_revocation import forecast_bindings
+from copyhold.manager.reconcile.pruning.revocation import revoke
+from copyhold.manager.reconcile.state import WHOLE
+from copyhold.policy.plan.subjects import EDITOR
+from copyhold.policy.removal.handover import SHORT_WAIT
+from copyhold.policy.ssa.ownership import observe
 from tests.support.build import MANAGER, ME, OTHER, parent
 from tests.support.pruning import ACCOUNT, BINDING, CONTROLLER
 from tests.support.reconciling import DEV, ROBOT, Reconciling, binding

@@ -4,7 +4,7 @@ from itertools import permutations
 
 import pytest
 
-from policy.tenancy import tenancy
+from copyhold.policy.tenancy import tenancy
 from tests.support.policy.tenancy import space, tenant
 from tests.support.reconciling import BROKEN, DEV, PROD, Reconciling, binding
 

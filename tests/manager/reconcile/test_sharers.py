@@ -4,25 +4,25 @@ from dataclasses import replace
 
 import pytest
 
-from apis.intent import NO_GROUP, Group, Intent, Query, Scope, ScopeKind
-from apis.parts import MAX_LISTED, digest_of_item
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.record import SHARED
-from manager.reconcile.planning.unresolved import is_certainly_unwanted, with_sharers
-from manager.reconcile.rendering.desired import Rendering
-from policy.inventory.items import records_of, status_items
-from policy.inventory.shards import decode, encode
-from policy.plan.for_each.items import without_rivals
-from policy.plan.order import distinct
-from policy.plan.producers.departure import departures, present_units
-from policy.plan.producers.doubt import Failures
-from policy.plan.producers.failed_items import FailedItems
-from policy.plan.producers.recorded import Producer, listed_producers
-from policy.plan.producers.sharers import narrowed
-from policy.plan.records import with_current_producer
-from policy.record_index import RecordIndex
-from policy.tenancy import Unit, tenancy
+from copyhold.apis.intent import NO_GROUP, Group, Intent, Query, Scope, ScopeKind
+from copyhold.apis.parts import MAX_LISTED, digest_of_item
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED
+from copyhold.manager.reconcile.planning.unresolved import is_certainly_unwanted, with_sharers
+from copyhold.manager.reconcile.rendering.desired import Rendering
+from copyhold.policy.inventory.items import records_of, status_items
+from copyhold.policy.inventory.shards import decode, encode
+from copyhold.policy.plan.for_each.items import without_rivals
+from copyhold.policy.plan.order import distinct
+from copyhold.policy.plan.producers.departure import departures, present_units
+from copyhold.policy.plan.producers.doubt import Failures
+from copyhold.policy.plan.producers.failed_items import FailedItems
+from copyhold.policy.plan.producers.recorded import Producer, listed_producers
+from copyhold.policy.plan.producers.sharers import narrowed
+from copyhold.policy.plan.records import with_current_producer
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.tenancy import Unit, tenancy
 from tests.support.build import record, want
 from tests.support.policy.tenancy import space, tenant
 

@@ -5,16 +5,16 @@ from typing import Any, cast
 import orjson
 import pytest
 
-from apis.instance_keys import OUTPUT_FINALIZER
-from apis.intent import WriteOptions
-from apis.meta import Manifest
-from apis.problems import Stale
-from apis.reasons import Reason
-from manager.kube.interfaces import Actor, Applied, Cluster, Resource
-from manager.reconcile.applying.ssa import dry_run, prepare, remove_target_finalizer, send
-from policy.plan.decide import Decision, Verb
-from policy.ssa.ownership import observe
-from policy.ssa.payload import Desired
+from copyhold.apis.instance_keys import OUTPUT_FINALIZER
+from copyhold.apis.intent import WriteOptions
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Stale
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.interfaces import Actor, Applied, Cluster, Resource
+from copyhold.manager.reconcile.applying.ssa import dry_run, prepare, remove_target_finalizer, send
+from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.ssa.ownership import observe
+from copyhold.policy.ssa.payload import Desired
 from tests.support.build import INSTANCE, item, live, record, stored, want
 
 OWNED: Manifest = {"apiVersion": "g/v1", "kind": "Instance", "name": "one", "uid": "uid-owner", "controller": True}

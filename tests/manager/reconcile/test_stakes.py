@@ -5,30 +5,30 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from apis.intent import Policy
-from apis.meta import ORPHANED, PARENT_PREFIX
-from apis.problems import Unavailable
-from apis.reasons import Reason
-from manager.controller.cache import Cache
-from manager.controller.current_tenancy import current_tenancy
-from manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
-from manager.reconcile.actions.outcome import ExecuteOptions
-from manager.reconcile.actions.removing import orphan
-from manager.reconcile.planning.live import resource_of
-from manager.reconcile.pruning.bindings import FEW_BINDINGS, read_subjects
-from manager.reconcile.pruning.contents import OtherContents
-from manager.reconcile.pruning.evidence import gather, pass_gates
-from manager.reconcile.pruning.prune import poll_removals, prune, prune_all
-from policy.plan.decide import Decision, Verb
-from policy.plan.order import Plan
-from policy.plan.subjects import Person
-from policy.record_index import RecordIndex
-from policy.removal.confirmations import confirm, is_confirmed
-from policy.removal.containers import Stay
-from policy.removal.evidence import NO_APPLIES, InventoryView
-from policy.settings import ControllerSettings
-from policy.ssa.ownership import observe
-from policy.tenancy import TenantSource, tenancy
+from copyhold.apis.intent import Policy
+from copyhold.apis.meta import ORPHANED, PARENT_PREFIX
+from copyhold.apis.problems import Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.current_tenancy import current_tenancy
+from copyhold.manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
+from copyhold.manager.reconcile.actions.outcome import ExecuteOptions
+from copyhold.manager.reconcile.actions.removing import orphan
+from copyhold.manager.reconcile.planning.live import resource_of
+from copyhold.manager.reconcile.pruning.bindings import FEW_BINDINGS, read_subjects
+from copyhold.manager.reconcile.pruning.contents import OtherContents
+from copyhold.manager.reconcile.pruning.evidence import gather, pass_gates
+from copyhold.manager.reconcile.pruning.prune import poll_removals, prune, prune_all
+from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.plan.subjects import Person
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.removal.confirmations import confirm, is_confirmed
+from copyhold.policy.removal.containers import Stay
+from copyhold.policy.removal.evidence import NO_APPLIES, InventoryView
+from copyhold.policy.settings import ControllerSettings
+from copyhold.policy.ssa.ownership import observe
+from copyhold.policy.tenancy import TenantSource, tenancy
 from tests.support.build import OTHER, OWNER, hold, item, live, parent, record
 from tests.support.objects import Objects
 from tests.support.policy.tenancy import WORLD
@@ -248,7 +248,9 @@ async def test_a_namespace_is_orphaned_if_its_service_account_finds_an_orphan_in
 
 @pytest.mark.parametrize("kind", ["GlobalTenantResource", "Database"])
 async def test_a_namespace_waits_while_its_contents_cannot_be_checked(scene, kind, monkeypatch):
-    monkeypatch.setattr("manager.reconcile.planning.peers.Peers.claims", AsyncMock(return_value={}))  # the outage begins later
+    monkeypatch.setattr(
+        "copyhold.manager.reconcile.planning.peers.Peers.claims", AsyncMock(return_value={})
+    )  # the outage begins later
     scene.cluster.problems[kind] = Unavailable("no response")
     decision = await protected(scene, [SPACE])
     assert (decision.reason, decision.writes) == (Reason.CONTENTS_PENDING, False)

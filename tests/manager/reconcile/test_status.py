@@ -6,16 +6,16 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.intent import Identity
-from apis.meta import Manifest
-from apis.problems import Blocked, Forbidden, Invalid, Problem, Unavailable
-from apis.reasons import AUTHOR, Reason
-from apis.record import Record
-from manager.reconcile.planning.plan_context import UnitProblem
-from manager.reconcile.reporting.status import StatusInput, report
-from policy.kube.conditions import LONGEST
-from policy.removal.budget import Pruned
-from policy.rollout.progress import Phase, Progress
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Forbidden, Invalid, Problem, Unavailable
+from copyhold.apis.reasons import AUTHOR, Reason
+from copyhold.apis.record import Record
+from copyhold.manager.reconcile.planning.plan_context import UnitProblem
+from copyhold.manager.reconcile.reporting.status import StatusInput, report
+from copyhold.policy.kube.conditions import LONGEST
+from copyhold.policy.removal.budget import Pruned
+from copyhold.policy.rollout.progress import Phase, Progress
 from tests.support.build import parent, record, want
 
 EARLIER, NOW = "2026-01-01T00:00:00Z", "2026-01-02T00:00:00Z"

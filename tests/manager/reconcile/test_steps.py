@@ -4,10 +4,10 @@ import re
 
 import pytest
 
-from apis.meta import CONFIRM_PRUNE
-from apis.problems import Invalid, Unavailable
-from apis.reasons import Reason
-from policy.removal.budget import FLOOR
+from copyhold.apis.meta import CONFIRM_PRUNE
+from copyhold.apis.problems import Invalid, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.policy.removal.budget import FLOOR
 from tests.support.build import ME
 from tests.support.pruning import ACCOUNT, NOW
 from tests.support.reconciling import DEV, PROD, Reconciling, Watching, binding

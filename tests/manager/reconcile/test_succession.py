@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 
-from apis.record import PendingChange
-from manager.reconcile.target_hooks import target_hooks_of
+from copyhold.apis.record import PendingChange
+from copyhold.manager.reconcile.target_hooks import target_hooks_of
 from tests.support.build import ME, OTHER, hold, item, live, parent, record, want
 from tests.support.pruning import MAP, NOW, permit
 from tests.support.removals import BROKEN, RemovalScene

@@ -4,14 +4,14 @@ from dataclasses import replace
 
 import pytest
 
-from apis.intent import NO_GROUP, Group, Query, ScopeKind
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.record import SHARED
-from manager.reconcile.planning.plan_context import UnitProblem
-from manager.reconcile.planning.unresolved import is_certainly_unwanted, unresolved_shared, with_sharers
-from manager.reconcile.rendering.desired import Rendering
-from policy.record_index import RecordIndex
+from copyhold.apis.intent import NO_GROUP, Group, Query, ScopeKind
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED
+from copyhold.manager.reconcile.planning.plan_context import UnitProblem
+from copyhold.manager.reconcile.planning.unresolved import is_certainly_unwanted, unresolved_shared, with_sharers
+from copyhold.manager.reconcile.rendering.desired import Rendering
+from copyhold.policy.record_index import RecordIndex
 from tests.support.build import record, want
 from tests.support.policy.tenancy import intent
 from tests.support.pruning import MAP, Scene

@@ -4,12 +4,12 @@ from dataclasses import replace
 
 import pytest
 
-from apis.problems import Invalid, QuotaExceeded, Rejected
-from apis.reasons import Reason
-from manager.kube.resources import QUOTAS
-from manager.reconcile.applying.writing import RecreateGuard, _resolve_rejection
-from policy.plan.decide import Decision, Verb
-from policy.ssa.ownership import observe
+from copyhold.apis.problems import Invalid, QuotaExceeded, Rejected
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.resources import QUOTAS
+from copyhold.manager.reconcile.applying.writing import RecreateGuard, _resolve_rejection
+from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.ssa.ownership import observe
 from tests.support.build import ME, OWNER, item, parent, record, want
 from tests.support.pruning import ACCOUNT, CONTROLLER, MAP
 from tests.support.removals import RemovalScene

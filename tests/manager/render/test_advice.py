@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
-from apis.problems import Invalid
-from manager.render.group import check_group
+from copyhold.apis.problems import Invalid
+from copyhold.manager.render.group import check_group
 from tests.support.manager.render_group import config, group, render
 
 VARIABLES: dict[str, Any] = {

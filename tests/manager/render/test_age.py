@@ -1,6 +1,6 @@
 """Age keys against the published vectors of RFC 7748 and BIP 173."""
 
-from manager.render.age import age_key, bech32, x25519
+from copyhold.manager.render.age import age_key, bech32, x25519
 
 
 def test_x25519_gives_the_results_of_the_rfc() -> None:

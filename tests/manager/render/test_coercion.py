@@ -6,9 +6,9 @@ from typing import Any
 import orjson
 import pytest
 
-from apis.meta import Ref
-from apis.problems import Gone, Problem, Unavailable
-from manager.render.coercion import INDEX_AGE, PUBLISHING, Schemas, is_string, reduce_in_child, reduce_schemas, with_text
+from copyhold.apis.meta import Ref
+from copyhold.apis.problems import Gone, Problem, Unavailable
+from copyhold.manager.render.coercion import INDEX_AGE, PUBLISHING, Schemas, is_string, reduce_in_child, reduce_schemas, with_text
 from tests.support.api import Api
 
 INT_OR_STRING = {"x-kubernetes-int-or-string": True}

@@ -1,7 +1,7 @@
 """The fields of an object that templates can read, and those that a copy keeps."""
 
-from apis.meta import ACTIVE_UNTIL_PREFIX, MANAGED, PARENT_PREFIX
-from manager.render.documents import LAST_APPLIED, copy_of, visible
+from copyhold.apis.meta import ACTIVE_UNTIL_PREFIX, MANAGED, PARENT_PREFIX
+from copyhold.manager.render.documents import LAST_APPLIED, copy_of, visible
 
 ORIGINAL = {
     "apiVersion": "v1",

@@ -7,15 +7,15 @@ from typing import Any
 import orjson
 import pytest
 
-from apis.intent import Group, Query
-from apis.problems import Invalid, Problem
-from manager.render import worker
-from manager.render.dispatch import Dispatcher
-from manager.render.documents import GoJob, Job
-from manager.render.functions import FILTERS
-from manager.render.jinja import VALUES
-from manager.render.pool import Renderer
-from manager.render.process import Ended, Overran
+from copyhold.apis.intent import Group, Query
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.manager.render import worker
+from copyhold.manager.render.dispatch import Dispatcher
+from copyhold.manager.render.documents import GoJob, Job
+from copyhold.manager.render.functions import FILTERS
+from copyhold.manager.render.jinja import VALUES
+from copyhold.manager.render.pool import Renderer
+from copyhold.manager.render.process import Ended, Overran
 from tests.support.manager.render_pool import LIMITS, NOW, config, data
 from tests.support.rendering import Forwarder
 

@@ -5,12 +5,12 @@ from typing import Any
 
 import pytest
 
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.problems import Invalid
-from manager.permits.validation import template as permit_templates
-from manager.render.pool import Renderer
-from policy.capsule.model import NATIVE_KINDS
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid
+from copyhold.manager.permits.validation import template as permit_templates
+from copyhold.manager.render.pool import Renderer
+from copyhold.policy.capsule.model import NATIVE_KINDS
 from tests.support.api import ref
 from tests.support.manager.render_group import config, group, render
 from tests.support.rendering import Shared

@@ -7,13 +7,13 @@ from typing import Any
 import orjson
 import pytest
 
-from apis.intent import Engine, Group, OnMissingKey, Policy, Query
-from apis.problems import Invalid
-from manager.render import wire
-from manager.render.documents import LAST_APPLIED, GoJob, Job
-from manager.render.godata import GoJobs
-from manager.render.pool import Renderer
-from manager.render.requests import gotemplates_request
+from copyhold.apis.intent import Engine, Group, OnMissingKey, Policy, Query
+from copyhold.apis.problems import Invalid
+from copyhold.manager.render import wire
+from copyhold.manager.render.documents import LAST_APPLIED, GoJob, Job
+from copyhold.manager.render.godata import GoJobs
+from copyhold.manager.render.pool import Renderer
+from copyhold.manager.render.requests import gotemplates_request
 from tests.support.rendering import Shared
 
 NOW = datetime(2026, 1, 31, 8, tzinfo=UTC)

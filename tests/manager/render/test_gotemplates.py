@@ -9,11 +9,11 @@ from typing import Any
 
 import pytest
 
-from apis.problems import Invalid, Problem
-from apis.reasons import Reason
-from manager.render import gotexts, wire
-from manager.render.documents import Document, GoJob
-from manager.render.pool import Renderer
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.render import gotexts, wire
+from copyhold.manager.render.documents import Document, GoJob
+from copyhold.manager.render.pool import Renderer
 from tests.support.rendering import Shared
 
 NOW = datetime(2026, 1, 31, 8, tzinfo=UTC)

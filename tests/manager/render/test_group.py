@@ -5,9 +5,9 @@ from typing import Any
 import orjson
 import pytest
 
-from apis.problems import Invalid
-from apis.reasons import Reason
-from manager.render.group import check_group
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.render.group import check_group
 from tests.support.manager.render_group import NOW, config, group, render
 
 

@@ -8,10 +8,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from manager.render import insertion, text
-from manager.render.functions import b64encode, sha256sum, tojson, toyaml
-from manager.render.jinja import GLOBALS, compile_template
-from manager.render.taint import taint
+from copyhold.manager.render import insertion, text
+from copyhold.manager.render.functions import b64encode, sha256sum, tojson, toyaml
+from copyhold.manager.render.jinja import GLOBALS, compile_template
+from copyhold.manager.render.taint import taint
 
 MOST = 1 << 20
 

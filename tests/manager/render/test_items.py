@@ -4,9 +4,9 @@ from datetime import UTC, datetime
 
 import pytest
 
-from apis.copyhold.group import ResourceGroup
-from apis.intent import Query
-from manager.render.documents import Job
+from copyhold.apis.copyhold.group import ResourceGroup
+from copyhold.apis.intent import Query
+from copyhold.manager.render.documents import Job
 from tests.support.stage import config_map
 
 SECRETS = {"apiVersion": "v1", "kind": "Secret"}

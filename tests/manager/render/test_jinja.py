@@ -7,10 +7,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from manager.render.functions import RANDOM
-from manager.render.insertion import MARK, Draft
-from manager.render.jinja import GLOBALS, Failed, compile_template
-from manager.render.taint import CheckedText, Tainted, is_tainted, taint
+from copyhold.manager.render.functions import RANDOM
+from copyhold.manager.render.insertion import MARK, Draft
+from copyhold.manager.render.jinja import GLOBALS, Failed, compile_template
+from copyhold.manager.render.taint import CheckedText, Tainted, is_tainted, taint
 
 EVIL = "x\n---\nkind: Evil"
 PARAMS: dict[str, Any] = {

@@ -6,12 +6,12 @@ from typing import Any
 
 import pytest
 
-from apis.intent import Engine, Group, Query
-from apis.meta import Manifest
-from apis.problems import Invalid, Problem
-from manager.render import wire
-from manager.render.documents import Copy, Document, GoJob, Job
-from manager.render.pool import Renderer
+from copyhold.apis.intent import Engine, Group, Query
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.manager.render import wire
+from copyhold.manager.render.documents import Copy, Document, GoJob, Job
+from copyhold.manager.render.pool import Renderer
 from tests.support.manager.render_pool import LIMITS, NOW
 
 BINARY = {"blob": "AAAA" * 300_000}

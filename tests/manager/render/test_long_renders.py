@@ -8,16 +8,16 @@ from typing import Any
 
 import pytest
 
-from apis.problems import Invalid
 from bench.gotemplates import NAMESPACES, TEMPLATE, TENANTS, baseline, parameters
-from manager.render import gotexts, wire
-from manager.render.batches import TRIED
-from manager.render.dispatch import Dispatcher
-from manager.render.documents import GoJob
-from manager.render.gotemplate.bounds import ExecutionBudget
-from manager.render.long_renders import LongRenders
-from manager.render.pool import Renderer
-from manager.render.requests import gojob_as_sent
+from copyhold.apis.problems import Invalid
+from copyhold.manager.render import gotexts, wire
+from copyhold.manager.render.batches import TRIED
+from copyhold.manager.render.dispatch import Dispatcher
+from copyhold.manager.render.documents import GoJob
+from copyhold.manager.render.gotemplate.bounds import ExecutionBudget
+from copyhold.manager.render.long_renders import LongRenders
+from copyhold.manager.render.pool import Renderer
+from copyhold.manager.render.requests import gojob_as_sent
 from tests.support.rendering import LIMITS as SHARED_LIMITS
 from tests.support.rendering import Forwarder
 

@@ -4,11 +4,11 @@ from datetime import UTC, datetime
 
 import pytest
 
-from manager.render.documents import GoJob
-from manager.render.gotemplate.template import parse
-from manager.render.lines import line_of
-from manager.render.output import MOST
-from manager.render.pool import Renderer
+from copyhold.manager.render.documents import GoJob
+from copyhold.manager.render.gotemplate.template import parse
+from copyhold.manager.render.lines import line_of
+from copyhold.manager.render.output import MOST
+from copyhold.manager.render.pool import Renderer
 
 NOW = datetime(2026, 1, 31, 8, tzinfo=UTC)
 

@@ -13,14 +13,14 @@ from typing import Any
 
 import pytest
 
-from apis.intent import Group, Policy, Query
-from apis.meta import Manifest
-from apis.problems import Blocked, Invalid, Problem, Unavailable
-from apis.reasons import Reason
-from apis.selector import Requirement, Selector
-from manager.render.documents import Copy, Document, Job
-from manager.render.pool import Renderer
-from policy.kube.deep_json import decode_json, limit_depth
+from copyhold.apis.intent import Group, Policy, Query
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.selector import Requirement, Selector
+from copyhold.manager.render.documents import Copy, Document, Job
+from copyhold.manager.render.pool import Renderer
+from copyhold.policy.kube.deep_json import decode_json, limit_depth
 from tests.support.manager.render_pool import LIMITS, NOW, config, data
 from tests.support.process import runs
 
@@ -207,9 +207,9 @@ async def test_workers_end_when_the_renderer_is_closed(renderer: Renderer) -> No
 def test_workers_end_when_their_parent_is_killed() -> None:
     code = (
         "import asyncio, datetime, os, signal\n"
-        "from manager.render.pool import Renderer\n"
-        "from manager.render.documents import Job\n"
-        "from apis.intent import Group\n"
+        "from copyhold.manager.render.pool import Renderer\n"
+        "from copyhold.manager.render.documents import Job\n"
+        "from copyhold.apis.intent import Group\n"
         "async def main():\n"
         "    renderer = Renderer()\n"
         "    await renderer.render([Job(Group('g'), {})], datetime.datetime.now())\n"

@@ -6,11 +6,11 @@ from typing import Any
 
 import pytest
 
-from apis.intent import Engine, Group, Query
-from manager.render import batches
-from manager.render.documents import GoJob, Job
-from manager.render.group import BatchVariables
-from manager.render.pool import Renderer
+from copyhold.apis.intent import Engine, Group, Query
+from copyhold.manager.render import batches
+from copyhold.manager.render.documents import GoJob, Job
+from copyhold.manager.render.group import BatchVariables
+from copyhold.manager.render.pool import Renderer
 from tests.support.manager.render_pool import LIMITS, NOW, config, data
 from tests.support.rendering import Forwarder
 

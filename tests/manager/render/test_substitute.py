@@ -9,14 +9,14 @@ import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.meta import Manifest
-from apis.problems import Blocked, Invalid, Problem
-from apis.reasons import Reason
-from manager.render import text, wire
-from manager.render.documents import ChartJob, ChartTexts, Document, SubstitutionJob
-from manager.render.pool import Renderer
-from manager.render.substitute import Substitution, chart, manifests
-from policy.substitution import Values, is_null
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.render import text, wire
+from copyhold.manager.render.documents import ChartJob, ChartTexts, Document, SubstitutionJob
+from copyhold.manager.render.pool import Renderer
+from copyhold.manager.render.substitute import Substitution, chart, manifests
+from copyhold.policy.substitution import Values, is_null
 
 LIMITS = wire.WorkerLimits()
 GIVEN = {

@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 
-from manager.render import template_warnings
-from manager.render.group import BatchVariables, compile_group, render_job
-from manager.render.template_warnings import Warnings
+from copyhold.manager.render import template_warnings
+from copyhold.manager.render.group import BatchVariables, compile_group, render_job
+from copyhold.manager.render.template_warnings import Warnings
 from tests.support.manager.render_group import LIMITS, config, group
 
 HEAD = "apiVersion: v1\nkind: ConfigMap\ndata:\n  a: "

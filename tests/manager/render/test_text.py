@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from manager.render import text
-from manager.render.functions import tojson, toyaml
+from copyhold.manager.render import text
+from copyhold.manager.render.functions import tojson, toyaml
 
 MOST = 1 << 20
 

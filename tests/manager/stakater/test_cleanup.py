@@ -3,15 +3,15 @@
 from datetime import UTC, datetime
 from typing import cast
 
-from apis.intent import Family
-from apis.kind import EVERY, kinds
-from apis.problems import Blocked, Stale
-from apis.reasons import Reason
-from apis.stakater import V1
-from manager.kube.interfaces import Cluster, Resource
-from manager.kube.resources import DEPLOYMENTS
-from manager.stakater.cleanup import unhold
-from manager.stakater.coexistence import NAMES
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import EVERY, kinds
+from copyhold.apis.problems import Blocked, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.apis.stakater import V1
+from copyhold.manager.kube.interfaces import Cluster, Resource
+from copyhold.manager.kube.resources import DEPLOYMENTS
+from copyhold.manager.stakater.cleanup import unhold
+from copyhold.manager.stakater.coexistence import NAMES
 from tests.support.instances import template
 from tests.support.objects import Objects
 

@@ -5,14 +5,14 @@ from typing import Any, cast
 
 import pytest
 
-from apis.intent import Family
-from apis.kind import NATIVE
-from apis.meta import Manifest
-from apis.problems import Blocked, Forbidden
-from manager.election.group import PART_OF
-from manager.kube.interfaces import Cluster, Listing, Resource
-from manager.kube.resources import DEPLOYMENTS, LEASES
-from manager.stakater.coexistence import NAMES, check
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import NATIVE
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Forbidden
+from copyhold.manager.election.group import PART_OF
+from copyhold.manager.kube.interfaces import Cluster, Listing, Resource
+from copyhold.manager.kube.resources import DEPLOYMENTS, LEASES
+from copyhold.manager.stakater.coexistence import NAMES, check
 from tests.support.objects import Objects
 
 NOW = datetime(2026, 1, 1, 12, tzinfo=UTC)

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from manager.stakater.generated.threads import THREADS, ComparisonThreads
+from copyhold.manager.stakater.generated.threads import THREADS, ComparisonThreads
 
 
 @pytest.mark.parametrize("cancelled", [False, True])

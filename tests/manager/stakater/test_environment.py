@@ -2,13 +2,13 @@
 
 import pytest
 
-from apis.intent import Family, Identity
-from apis.kind import NATIVE, find
-from apis.problems import Invalid
-from apis.stakater import LEGACY, V1
-from manager.app.environment import Switches, switches
-from manager.app.settings import Settings
-from policy.settings import DEFAULTS
+from copyhold.apis.intent import Family, Identity
+from copyhold.apis.kind import NATIVE, find
+from copyhold.apis.problems import Invalid
+from copyhold.apis.stakater import LEGACY, V1
+from copyhold.manager.app.environment import Switches, switches
+from copyhold.manager.app.settings import Settings
+from copyhold.policy.settings import DEFAULTS
 
 
 def kinds(group: str, *names: str) -> set[object]:

@@ -2,15 +2,15 @@
 
 from typing import cast
 
-from apis.intent import Family
-from apis.kind import EVERY, parents
-from apis.meta import FINALIZER
-from apis.problems import Stale
-from manager.admission import guards
-from manager.admission.policies import API_VERSION, BINDING, POLICY, VALIDATING
-from manager.kube.interfaces import Cluster, Resource
-from manager.stakater.admission.hooks import collection_name, name_of
-from manager.stakater.handover import hand_over
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import EVERY, parents
+from copyhold.apis.meta import FINALIZER
+from copyhold.apis.problems import Stale
+from copyhold.manager.admission import guards
+from copyhold.manager.admission.policies import API_VERSION, BINDING, POLICY, VALIDATING
+from copyhold.manager.kube.interfaces import Cluster, Resource
+from copyhold.manager.stakater.admission.hooks import collection_name, name_of
+from copyhold.manager.stakater.handover import hand_over
 from tests.support.objects import Objects
 
 ADMISSION = {

@@ -5,14 +5,14 @@ from typing import Any, cast
 import pytest
 from prometheus_client import CollectorRegistry, generate_latest
 
-from apis.intent import Family
-from apis.kind import EVERY, Parent, find
-from apis.meta import Key, Ref
-from apis.record import Record
-from apis.stakater import LEGACY, V1, V2
-from manager.reconcile.state import ParentState
-from manager.reconcile.storage.inventory import Inventory
-from manager.stakater.metrics import TemplateMetrics
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import EVERY, Parent, find
+from copyhold.apis.meta import Key, Ref
+from copyhold.apis.record import Record
+from copyhold.apis.stakater import LEGACY, V1, V2
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.manager.stakater.metrics import TemplateMetrics
 from tests.support.build import record
 
 

@@ -14,12 +14,12 @@ from hypothesis import given
 from hypothesis import strategies as st
 from structlog.testing import capture_logs
 
-from apis.meta import Manifest, Ref
-from apis.problems import Forbidden, Gone, Problem, Stale, Unavailable
-from apis.reasons import Reason
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Resource
-from manager.telemetry.events import (
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.problems import Forbidden, Gone, Problem, Stale, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.telemetry.events import (
     BURST,
     KEPT_BOUND,
     NOTE_BOUND,
@@ -32,9 +32,9 @@ from manager.telemetry.events import (
     Notice,
     Recorder,
 )
-from manager.telemetry.metrics import Metrics
-from manager.transport.client import Client
-from manager.transport.endpoint import Bearer, Endpoint
+from copyhold.manager.telemetry.metrics import Metrics
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.endpoint import Bearer, Endpoint
 from tests.realserver.access import Access
 from tests.support.api import Api
 

@@ -7,8 +7,8 @@ from contextlib import AsyncExitStack, asynccontextmanager, suppress
 
 import pytest
 
-from manager.telemetry.health import CONNECTIONS_BOUND, HEAD_BOUND, Exposition, Health
-from manager.telemetry.metrics import CONTENT_TYPE, Metrics
+from copyhold.manager.telemetry.health import CONNECTIONS_BOUND, HEAD_BOUND, Exposition, Health
+from copyhold.manager.telemetry.metrics import CONTENT_TYPE, Metrics
 from tests.support.timeouts import BRIEF, scaled
 
 HOST = "127.0.0.1"

@@ -11,12 +11,12 @@ import structlog
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from apis.intent import Identity
-from apis.meta import Key, Ref
-from apis.problems import Invalid
-from apis.reasons import Reason
-from manager.kube.interfaces import Event
-from manager.telemetry.log import DEPTH_BOUND, TEXT_BOUND, WITHHELD, configure
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import Key, Ref
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.interfaces import Event
+from copyhold.manager.telemetry.log import DEPTH_BOUND, TEXT_BOUND, WITHHELD, configure
 
 CANARY = "c2VjcmV0"
 

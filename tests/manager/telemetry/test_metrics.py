@@ -3,8 +3,8 @@
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.meta import Ref
-from manager.telemetry.metrics import CONTENT_TYPE, KINDS_BOUND, OTHER, Metrics, Share
+from copyhold.apis.meta import Ref
+from copyhold.manager.telemetry.metrics import CONTENT_TYPE, KINDS_BOUND, OTHER, Metrics, Share
 
 TENANT = Ref("copyhold.dev", "v1alpha1", "TenantResource", "solar", "web")
 GLOBAL = Ref("copyhold.dev", "v1alpha1", "GlobalTenantResource", "", "baseline")

@@ -11,8 +11,8 @@ from typing import Any, cast
 import pytest
 import uvloop
 
-from manager.transport.client import Client, Stream
-from manager.transport.endpoint import Endpoint
+from copyhold.manager.transport.client import Client, Stream
+from copyhold.manager.transport.endpoint import Endpoint
 from tests.support.timeouts import scaled
 
 Handler = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]

@@ -4,9 +4,9 @@ from concurrent.futures import Future
 
 import pytest
 
-from manager.transport.bursts import LONGEST, Bursts
-from manager.transport.connections import BUSY_LINES, HELD_BYTES, REST, REST_BYTES, Lines
-from manager.transport.endpoint import Response
+from copyhold.manager.transport.bursts import LONGEST, Bursts
+from copyhold.manager.transport.connections import BUSY_LINES, HELD_BYTES, REST, REST_BYTES, Lines
+from copyhold.manager.transport.endpoint import Response
 
 RESPONSE = Response(200, [], b"")
 HEAD = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"

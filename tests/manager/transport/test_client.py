@@ -6,11 +6,11 @@ import ssl
 
 import pytest
 
-from apis.problems import Invalid, Unavailable
-from manager.transport import client as client_module
-from manager.transport.client import Client
-from manager.transport.connections import Connection
-from manager.transport.endpoint import Bearer, Endpoint, Response
+from copyhold.apis.problems import Invalid, Unavailable
+from copyhold.manager.transport import client as client_module
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.connections import Connection
+from copyhold.manager.transport.endpoint import Bearer, Endpoint, Response
 from tests.manager.transport.scripted import (
     HEAD,
     OK,

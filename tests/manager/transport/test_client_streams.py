@@ -5,7 +5,7 @@ import contextlib
 
 import pytest
 
-from apis.problems import Unavailable
+from copyhold.apis.problems import Unavailable
 from tests.manager.transport.scripted import (
     END,
     HEAD,

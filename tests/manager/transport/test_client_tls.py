@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 
-from apis.problems import Unavailable
-from manager.transport.client import Client
-from manager.transport.connections import Lines
-from manager.transport.endpoint import Endpoint
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.connections import Lines
+from copyhold.manager.transport.endpoint import Endpoint
 from tests.manager.transport.scripted import (
     END,
     HEAD,

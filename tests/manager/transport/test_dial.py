@@ -7,8 +7,8 @@ from collections.abc import Callable
 import pytest
 import uvloop
 
-from manager.transport.dial import dial
-from manager.transport.endpoint import Endpoint
+from copyhold.manager.transport.dial import dial
+from copyhold.manager.transport.endpoint import Endpoint
 
 IDLE = getattr(socket, "TCP_KEEPIDLE", None) or socket.TCP_KEEPALIVE
 

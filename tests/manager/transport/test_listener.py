@@ -8,11 +8,11 @@ from typing import Any
 
 import pytest
 
-from manager.admission.certificates import LocalCertificates
-from manager.admission.server import Server
-from manager.kube.config import in_cluster
-from manager.transport.client import Client
-from manager.transport.listener import all_addresses
+from copyhold.manager.admission.certificates import LocalCertificates
+from copyhold.manager.admission.server import Server
+from copyhold.manager.kube.config import in_cluster
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.listener import all_addresses
 
 
 @pytest.mark.skipif(not socket.has_dualstack_ipv6(), reason="this host has no IPv6")

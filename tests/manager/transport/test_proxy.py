@@ -2,8 +2,8 @@
 
 import pytest
 
-from apis.problems import Invalid
-from manager.transport.proxy import Proxy, Url, from_environment, parse_proxy, parse_url
+from copyhold.apis.problems import Invalid
+from copyhold.manager.transport.proxy import Proxy, Url, from_environment, parse_proxy, parse_url
 
 
 def chosen(server: str, **environment: str) -> Proxy | None:

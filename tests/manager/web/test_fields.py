@@ -2,8 +2,8 @@
 
 import pytest
 
-from apis.problems import Invalid
-from manager.client.web.fields import fields_of, read_params, start_of
+from copyhold.apis.problems import Invalid
+from copyhold.manager.client.web.fields import fields_of, read_params, start_of
 
 STRINGS = {"type": "array", "items": {"type": "string"}}
 VERBS = {"type": "array", "items": {"type": "string", "enum": ["get", "list"]}}

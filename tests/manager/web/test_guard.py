@@ -4,8 +4,8 @@ import re
 
 import pytest
 
-from apis.problems import Invalid
-from manager.client.web.server import ROUTES, serving
+from copyhold.apis.problems import Invalid
+from copyhold.manager.client.web.server import ROUTES, serving
 
 STATIC = "/static/console.js"
 EVERY_ROUTE = [(method, re.sub(r"{.*?}", "x", path)) for method, path, _ in ROUTES] + [("GET", STATIC)]

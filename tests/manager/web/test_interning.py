@@ -3,7 +3,7 @@
 from copy import deepcopy
 from unittest.mock import Mock
 
-from manager.client.web.interning import derived, interned
+from copyhold.manager.client.web.interning import derived, interned
 
 READ = {"metadata": {"uid": "u", "resourceVersion": "1", "managedFields": []}, "spec": {"reason": "INC-7"}}
 

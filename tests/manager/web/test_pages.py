@@ -8,24 +8,24 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from apis.copyhold.globaltenantresource import KIND as GLOBAL
-from apis.copyhold.resourcepermit import KIND as PERMIT
-from apis.kind import Parent
-from apis.meta import PAUSE_ROLLOUT
-from apis.problems import Blocked, Forbidden, Unavailable
-from apis.reasons import Reason
-from apis.record import Record
-from manager.client.overview.controller_health import ControllerHealth, Health
-from manager.client.web import catalog, namespace_list, overview, review, server
-from manager.client.web.page import Page
-from manager.client.web.preview import diff_lines
-from manager.client.web.rendering import breakable, coded, visible
-from manager.client.web.subjects import Subjects
-from manager.client.web.viewer import Found
-from manager.kube.resources import CONFIG_MAPS
-from policy.inventory.writes import StoredInventory, plan_write
-from policy.permits.approval.terms import TOO_LONG
-from policy.permits.phases.conditions import with_ready
+from copyhold.apis.copyhold.globaltenantresource import KIND as GLOBAL
+from copyhold.apis.copyhold.resourcepermit import KIND as PERMIT
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import PAUSE_ROLLOUT
+from copyhold.apis.problems import Blocked, Forbidden, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.manager.client.overview.controller_health import ControllerHealth, Health
+from copyhold.manager.client.web import catalog, namespace_list, overview, review, server
+from copyhold.manager.client.web.page import Page
+from copyhold.manager.client.web.preview import diff_lines
+from copyhold.manager.client.web.rendering import breakable, coded, visible
+from copyhold.manager.client.web.subjects import Subjects
+from copyhold.manager.client.web.viewer import Found
+from copyhold.manager.kube.resources import CONFIG_MAPS
+from copyhold.policy.inventory.writes import StoredInventory, plan_write
+from copyhold.policy.permits.approval.terms import TOO_LONG
+from copyhold.policy.permits.phases.conditions import with_ready
 from tests.manager.cli.permit.fake_cluster import KEY_ID, NOW, PUBLIC, active, requested
 from tests.support.build import ref
 from tests.support.console import MARKUP
@@ -325,7 +325,7 @@ async def test_only_a_shared_console_offers_to_sign_out(served, monkeypatch, sha
 )
 @pytest.mark.usefixtures("waiting")
 async def test_every_page_shows_the_health_of_the_controller_from_one_read(served, monkeypatch, health, text) -> None:
-    monkeypatch.setattr("manager.client.web.viewer.read_health", read := AsyncMock(side_effect=[health]))
+    monkeypatch.setattr("copyhold.manager.client.web.viewer.read_health", read := AsyncMock(side_effect=[health]))
     served.client.headers["Copyhold-Refresh"] = "1"
     for path in ("/overview", "/resources", GRID, "/permits", "/permits/shop/x", "/missing"):
         page = (await served.client.get(path)).text

@@ -5,8 +5,8 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from apis.meta import Manifest
-from manager.client.web.viewer import Found
+from copyhold.apis.meta import Manifest
+from copyhold.manager.client.web.viewer import Found
 from tests.manager.cli.permit.fake_cluster import FakeCluster, record
 from tests.manager.permits.lifecycle import BOB, Life
 from tests.manager.web.test_pages import versioned

@@ -5,10 +5,10 @@ import ssl
 
 import pytest
 
-from manager.client.web.oidc import Token
-from manager.client.web.sessions import Sessions
-from manager.kube.client import ApiCluster
-from manager.transport.endpoint import Bearer, Endpoint
+from copyhold.manager.client.web.oidc import Token
+from copyhold.manager.client.web.sessions import Sessions
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.transport.endpoint import Bearer, Endpoint
 from tests.support.timeouts import scaled
 
 

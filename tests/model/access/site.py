@@ -9,12 +9,12 @@ from unittest.mock import patch
 
 from click.testing import CliRunner
 
-from manager.admission.sync import manifests as admission_policies
-from manager.app.local_webhook import LocalWebhook, serve_webhook
-from manager.app.publisher import Publisher, settings_of
-from manager.cli.commands import main
-from manager.controller.queue import Queue
-from policy.settings import FLAGS, ControllerSettings
+from copyhold.manager.admission.sync import manifests as admission_policies
+from copyhold.manager.app.local_webhook import LocalWebhook, serve_webhook
+from copyhold.manager.app.publisher import Publisher, settings_of
+from copyhold.manager.cli.commands import main
+from copyhold.manager.controller.queue import Queue
+from copyhold.policy.settings import FLAGS, ControllerSettings
 from tests.model.access import manifests
 from tests.model.settling import Watches
 from tests.support.admission import judging
@@ -171,6 +171,6 @@ def site(server, folder):
         for module in ("controller.controller", "controller.status_loop", "permits.controller.template_checks"):
             stack.enter_context(patch(f"manager.{module}.Queue", made.queue))
         for module in ("runners", "template_checks"):
-            stack.enter_context(patch(f"manager.permits.controller.{module}.monotonic", made.monotonic))
+            stack.enter_context(patch(f"copyhold.manager.permits.controller.{module}.monotonic", made.monotonic))
         stack.callback(made.replica.stop)
         yield made

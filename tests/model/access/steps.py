@@ -6,8 +6,8 @@ To add a step, write a function and list the values of its arguments in `@step`.
 import json
 from datetime import datetime, timedelta
 
-from apis.meta import PROTECTED, RESTART
-from policy.ssa.entries import PATCHER
+from copyhold.apis.meta import PROTECTED, RESTART
+from copyhold.policy.ssa.entries import PATCHER
 from tests.model.access import chart, manifests
 from tests.model.access.invariants import claims, permissions, phase, read_permit
 from tests.model.access.manifests import (

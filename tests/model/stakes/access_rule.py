@@ -1,6 +1,6 @@
 """Rule 2: a person's withdrawn access ends within a minute, and a condition names the person while it waits."""
 
-from apis.meta import CONFIRM_PRUNE
+from copyhold.apis.meta import CONFIRM_PRUNE
 from tests.model.stakes.ledger import MINUTE
 from tests.model.stakes.world import FLOOR, HOME, LOCAL
 

@@ -1,6 +1,6 @@
 """Performs the steps of a history through the API, and takes snapshots."""
 
-from apis.meta import CONFIRM_PRUNE, LEFT_BEHIND, RESUME_ROLLOUT
+from copyhold.apis.meta import CONFIRM_PRUNE, LEFT_BEHIND, RESUME_ROLLOUT
 from tests.model.cluster import TENANT_LABEL
 from tests.model.stakes.manifests import SOURCE, VERSIONS, reference, spec
 from tests.model.stakes.snapshot import Object, Report, Snapshot

@@ -7,9 +7,9 @@ from functools import partial
 from math import ceil, inf
 from unittest.mock import patch
 
-from apis.problems import Unavailable
-from manager.controller.queue import Queue
-from manager.reconcile.context import Clock as ReconcileClock
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.controller.queue import Queue
+from copyhold.manager.reconcile.context import Clock as ReconcileClock
 from tests.model.settling import Watches
 from tests.model.stakes.world import FLOOR, KINDS, World
 from tests.support.controller import Clock
@@ -137,9 +137,9 @@ class Replica:
         self.manager.clock = self.clock
         self.manager.wrap = partial(Network, self, stage.mark)
         replacements = {
-            "policy.removal.budget.FLOOR": FLOOR,
-            "manager.controller.controller.Queue": partial(StillQueue, self.clock),
-            "manager.controller.controller.Clock": partial(ReconcileClock, monotonic=self.clock.seconds),
+            "copyhold.policy.removal.budget.FLOOR": FLOOR,
+            "copyhold.manager.controller.controller.Queue": partial(StillQueue, self.clock),
+            "copyhold.manager.controller.controller.Clock": partial(ReconcileClock, monotonic=self.clock.seconds),
         }
         for name, replacement in replacements.items():
             stage.stack.enter_context(patch(name, replacement))

@@ -3,7 +3,7 @@
 from contextlib import nullcontext
 from itertools import zip_longest
 
-from apis.meta import CONFIRM_PRUNE
+from copyhold.apis.meta import CONFIRM_PRUNE
 from tests.model.oracle import Oracle
 from tests.model.runner import Failure
 from tests.model.stakes.access_rule import AccessRule

@@ -1,6 +1,6 @@
 """Rule 3: every wait is visible, and ends when a user follows the status."""
 
-from apis.meta import CONFIRM_PRUNE, RESUME_ROLLOUT
+from copyhold.apis.meta import CONFIRM_PRUNE, RESUME_ROLLOUT
 from tests.model.stakes.ledger import MINUTE
 from tests.model.stakes.world import BOX, HOME, LOCAL, UNSCOPED, stem
 

@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from apis.intent import Group, Rollout, ScopeKind
-from apis.record import SHARED
-from apis.selector import Selector
-from policy.agenda.joined import joined_units
+from copyhold.apis.intent import Group, Rollout, ScopeKind
+from copyhold.apis.record import SHARED
+from copyhold.apis.selector import Selector
+from copyhold.policy.agenda.joined import joined_units
 from tests.support.policy.tenancy import RESERVED, WORLD, intent
 
 SOLAR = replace(intent(tenants=Selector.of({"plan": "gold"})), groups=(Group("all"),))

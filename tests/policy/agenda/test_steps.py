@@ -6,13 +6,13 @@ from random import Random
 
 import pytest
 
-from apis.kind import Parent
-from apis.problems import Unavailable
-from apis.record import SHARED
-from apis.stakater.templateinstance import KIND as INSTANCE
-from policy.agenda.batching import LANES
-from policy.agenda.interruption import interrupts
-from policy.agenda.results import (
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Unavailable
+from copyhold.apis.record import SHARED
+from copyhold.apis.stakater.templateinstance import KIND as INSTANCE
+from copyhold.policy.agenda.batching import LANES
+from copyhold.policy.agenda.interruption import interrupts
+from copyhold.policy.agenda.results import (
     Batch,
     BudgetChecked,
     Entangled,
@@ -25,10 +25,10 @@ from policy.agenda.results import (
     Triggered,
     Written,
 )
-from policy.agenda.state import Agenda, Backlog, Extent, Phase
-from policy.agenda.steps import CheckBudget, CompleteRendering, PlanBatch, Prune, Report, Wait, Widen, Write, next_step
-from policy.plan.decide import decide
-from policy.plan.order import Plan
+from copyhold.policy.agenda.state import Agenda, Backlog, Extent, Phase
+from copyhold.policy.agenda.steps import CheckBudget, CompleteRendering, PlanBatch, Prune, Report, Wait, Widen, Write, next_step
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.order import Plan
 from tests.support.build import OWNER, hold, item, live, parent, record, want
 
 PROBLEM = Unavailable("down")

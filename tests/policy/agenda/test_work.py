@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from policy.agenda.work import ALL, MAX_ITEMS, Coupling, Part, names_of, widen, work_of
+from copyhold.policy.agenda.work import ALL, MAX_ITEMS, Coupling, Part, names_of, widen, work_of
 
 FREE = Coupling(
     all_units=False, common_items=False, all_items=False, is_entangled=lambda _: False, selected={"a", "b"}, waiting=set()

@@ -4,15 +4,15 @@ from typing import Any
 
 import pytest
 
-from apis.intent import Identity
-from apis.kind import Parent
-from apis.meta import RBAC
-from apis.problems import Invalid
-from policy.capsule.convert import Conversion, convert
-from policy.capsule.hand_over import BEFORE, as_written, prepared, prunes, unrendered_fields
-from policy.capsule.model import KINDS
-from policy.capsule.rbac import needed_verbs, permissions
-from policy.capsule.replications import listed_targets, manager_prefix
+from copyhold.apis.intent import Identity
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import RBAC
+from copyhold.apis.problems import Invalid
+from copyhold.policy.capsule.convert import Conversion, convert
+from copyhold.policy.capsule.hand_over import BEFORE, as_written, prepared, prunes, unrendered_fields
+from copyhold.policy.capsule.model import KINDS
+from copyhold.policy.capsule.rbac import needed_verbs, permissions
+from copyhold.policy.capsule.replications import listed_targets, manager_prefix
 from tests.support.api import Manifest, ref
 from tests.support.replications import replication
 from tests.support.stage import config_map

@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 
-from apis.intent import Identity
-from apis.meta import Manifest
-from policy.capsule.permit_template import DESCRIPTION, Converted, convert_template
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import Manifest
+from copyhold.policy.capsule.permit_template import DESCRIPTION, Converted, convert_template
 from tests.support.api import ref
 from tests.support.capsule_permits import ADD_ON, APPROVERS, LOCAL, RUNNER, closed, permit_template
 from tests.support.stage import config_map

@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from policy import cel
+from copyhold.policy import cel
 
 VARIABLES = {"object": "dyn"}
 MEGABYTES = 20

@@ -2,8 +2,8 @@
 
 import pytest
 
-from policy import cel
-from policy.cel import types
+from copyhold.policy import cel
+from copyhold.policy.cel import types
 
 VARIABLES = {
     "object": "dyn",

@@ -7,12 +7,12 @@ from typing import Any
 
 import pytest
 
-from policy import cel
-from policy.cel import types
-from policy.cel.environment import Environment, default
-from policy.cel.times import parse_duration
-from policy.cel.types import Type
-from policy.cel.values import KEYS, TypeValue, UInt, equal, name_of
+from copyhold.policy import cel
+from copyhold.policy.cel import types
+from copyhold.policy.cel.environment import Environment, default
+from copyhold.policy.cel.times import parse_duration
+from copyhold.policy.cel.types import Type
+from copyhold.policy.cel.values import KEYS, TypeValue, UInt, equal, name_of
 from tests.celspec.assets import read_cases
 from tests.support import required_programs
 

@@ -6,9 +6,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from policy import cel
-from policy.cel.types import DYN, INT, STRING, ObjectType, Type, list_of, map_of, optional_of
-from policy.cel.values import KeyedList
+from copyhold.policy import cel
+from copyhold.policy.cel.types import DYN, INT, STRING, ObjectType, Type, list_of, map_of, optional_of
+from copyhold.policy.cel.values import KeyedList
 
 PART = ObjectType("part", fields={"size": INT})
 THING = ObjectType("thing", fields={"name": STRING, "part": PART, "parts": list_of(PART), "map": map_of(STRING, INT)})

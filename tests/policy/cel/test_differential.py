@@ -19,9 +19,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from policy import cel
-from policy.cel.environment import default, typed
-from policy.cel.values import UInt
+from copyhold.policy import cel
+from copyhold.policy.cel.environment import default, typed
+from copyhold.policy.cel.values import UInt
 
 FAILED, REFUSED = "failed", "refused"
 LIBRARIES = ("bindings", "encoders", "math", "optional", "strings")

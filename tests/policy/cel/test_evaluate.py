@@ -9,10 +9,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from policy import cel
-from policy.cel import program
-from policy.cel.times import Duration, Timestamp
-from policy.cel.values import Optional, UInt
+from copyhold.policy import cel
+from copyhold.policy.cel import program
+from copyhold.policy.cel.times import Duration, Timestamp
+from copyhold.policy.cel.values import Optional, UInt
 
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
 VARIABLES = {"object": "dyn", "now": "timestamp"}

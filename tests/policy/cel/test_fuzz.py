@@ -13,10 +13,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from policy import cel
-from policy.cel import types
-from policy.cel.times import parse_timestamp
-from policy.plan.writing import apply_condition
+from copyhold.policy import cel
+from copyhold.policy.cel import types
+from copyhold.policy.cel.times import parse_timestamp
+from copyhold.policy.plan.writing import apply_condition
 
 EXAMPLES = settings.default.max_examples  # fewer in `make test` than in `make soak`
 VARIABLES = {"object": "dyn", "now": "timestamp", "n": "int", "l": "list(string)", "m": "map(string, int)"}

@@ -18,7 +18,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from policy import cel
+from copyhold.policy import cel
 
 VARIABLES = {
     "i": "int",

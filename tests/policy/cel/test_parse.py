@@ -6,10 +6,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from policy import cel
-from policy.cel import types
-from policy.cel.environment import default
-from policy.cel.values import UInt
+from copyhold.policy import cel
+from copyhold.policy.cel import types
+from copyhold.policy.cel.environment import default
+from copyhold.policy.cel.values import UInt
 
 ENVIRONMENT = cel.Environment({"object": types.DYN, "x": types.INT}, default(), strict=False)
 

@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from policy.cel import CelError, times
-from policy.cel.times import Duration, Timestamp
+from copyhold.policy.cel import CelError, times
+from copyhold.policy.cel.times import Duration, Timestamp
 
 
 @pytest.mark.parametrize(

@@ -1,6 +1,6 @@
 """When failed Lease requests make a replica unhealthy."""
 
-from policy.election.attempts import Attempts
+from copyhold.policy.election.attempts import Attempts
 
 LEASE = 35.0
 

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from policy.election.leases import (
+from copyhold.policy.election.leases import (
     ElectionState,
     Lease,
     LeaseAction,
@@ -32,7 +32,7 @@ from policy.election.leases import (
     step,
     stopping,
 )
-from policy.election.membership import owner
+from copyhold.policy.election.membership import owner
 
 SHORT = Terms(lease=4.0, renew=1.0, retry=0.5, margin=1.0, request=1.5)
 """The terms of release 9dc2ae4."""

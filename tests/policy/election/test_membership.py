@@ -5,7 +5,7 @@ from collections import Counter
 from hypothesis import given
 from hypothesis import strategies as st
 
-from policy.election.membership import owner, shard_of, stable_hash
+from copyhold.policy.election.membership import owner, shard_of, stable_hash
 
 MEMBERS = st.lists(st.text("abcdef-0123456789", min_size=1, max_size=12), unique=True, min_size=1, max_size=6)
 

@@ -5,7 +5,7 @@ from random import Random
 
 import pytest
 
-from policy.election.leases import (
+from copyhold.policy.election.leases import (
     MEMBER_PREFIX,
     ElectionState,
     Lease,
@@ -20,8 +20,8 @@ from policy.election.leases import (
     shard_name,
     step,
 )
-from policy.election.membership import owner, stable_hash
-from policy.election.placeholders import PLACEHOLDERS
+from copyhold.policy.election.membership import owner, stable_hash
+from copyhold.policy.election.placeholders import PLACEHOLDERS
 
 SHARDS = 4
 

@@ -4,16 +4,16 @@ from dataclasses import replace
 
 import pytest
 
-from apis.copyhold import globalresourcepermittemplate
-from apis.kind import Parent, find
-from apis.stakater import V2
-from policy.account import Accounts
-from policy.defaults import IMPERSONATION
-from policy.findings.before_upgrade import Installation, upgrade_findings
-from policy.findings.lost_templates import losses
-from policy.platforms import NO_PRESET, detected_preset
-from policy.tenancy import tenancy
-from policy.upgrade.settings import needs_upgrade
+from copyhold.apis.copyhold import globalresourcepermittemplate
+from copyhold.apis.kind import Parent, find
+from copyhold.apis.stakater import V2
+from copyhold.policy.account import Accounts
+from copyhold.policy.defaults import IMPERSONATION
+from copyhold.policy.findings.before_upgrade import Installation, upgrade_findings
+from copyhold.policy.findings.lost_templates import losses
+from copyhold.policy.platforms import NO_PRESET, detected_preset
+from copyhold.policy.tenancy import tenancy
+from copyhold.policy.upgrade.settings import needs_upgrade
 from tests.policy.permits.test_requester import BOTH, binding, created_by, rbac
 from tests.support.build import ME, parent, record, want
 from tests.support.policy.tenancy import space, tenant

@@ -2,9 +2,9 @@
 
 import pytest
 
-from policy.findings.collect import findings
-from policy.findings.finding import Action
-from policy.inventory.writes import MAX_FAILED_ITEMS
+from copyhold.policy.findings.collect import findings
+from copyhold.policy.findings.finding import Action
+from copyhold.policy.inventory.writes import MAX_FAILED_ITEMS
 from tests.support.policy.findings import BROKEN, CASES, NOW, READY, items, permit, subject
 
 

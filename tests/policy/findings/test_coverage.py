@@ -4,13 +4,13 @@ import itertools
 
 import pytest
 
-from apis.meta import TENANT_LABEL, Key
-from apis.selector import Selector
-from policy.findings.absence import absence
-from policy.findings.collect import findings
-from policy.findings.coverage import Service, coverage, coverages
-from policy.findings.places import ListedTargets
-from policy.tenancy import Tenancy, select, serves, tenancy
+from copyhold.apis.meta import TENANT_LABEL, Key
+from copyhold.apis.selector import Selector
+from copyhold.policy.findings.absence import absence
+from copyhold.policy.findings.collect import findings
+from copyhold.policy.findings.coverage import Service, coverage, coverages
+from copyhold.policy.findings.places import ListedTargets
+from copyhold.policy.tenancy import Tenancy, select, serves, tenancy
 from tests.support.policy.findings import BROKEN, NOW, READY, items, subject
 from tests.support.stage import config_map, group
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from policy.findings.startup import obstacle_of
+from copyhold.policy.findings.startup import obstacle_of
 
 
 def deployment(replicas=2, observed=1):

@@ -4,9 +4,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.meta import Key
-from apis.reasons import Reason
-from policy.health.rules import HEALTHY, UNJUDGED, judge, predates_apply
+from copyhold.apis.meta import Key
+from copyhold.apis.reasons import Reason
+from copyhold.policy.health.rules import HEALTHY, UNJUDGED, judge, predates_apply
 
 OK, WAIT, BAD = Reason.SUCCEEDED, Reason.PROGRESSING, Reason.UNHEALTHY
 WIDGET = Key("example.com", "Widget", "shop", "web")

@@ -4,16 +4,16 @@ from datetime import UTC, datetime
 
 import pytest
 
-from apis.meta import Key, Ref
-from apis.problems import Problem
-from apis.reasons import Reason
-from apis.record import Record
-from policy.health.rules import HEALTHY, RULES, UNJUDGED, Health, judge, with_health
-from policy.inventory.layout import FULL
-from policy.inventory.values import MESSAGES
-from policy.plan.messages.hints import health_hints
-from policy.plan.writing.apply_condition import is_ready
-from policy.record_index import RecordIndex
+from copyhold.apis.meta import Key, Ref
+from copyhold.apis.problems import Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.policy.health.rules import HEALTHY, RULES, UNJUDGED, Health, judge, with_health
+from copyhold.policy.inventory.layout import FULL
+from copyhold.policy.inventory.values import MESSAGES
+from copyhold.policy.plan.messages.hints import health_hints
+from copyhold.policy.plan.writing.apply_condition import is_ready
+from copyhold.policy.record_index import RecordIndex
 from tests.support import build
 
 OK, WAIT, BAD = Reason.SUCCEEDED, Reason.PROGRESSING, Reason.UNHEALTHY

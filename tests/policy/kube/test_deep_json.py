@@ -5,15 +5,15 @@ import json
 import orjson
 import pytest
 
-from apis.meta import Key
-from apis.problems import Invalid
-from policy.kube.deep_json import decode_json, encode_json, is_too_deep, limit_depth
-from policy.permits.exceptions.record import Earlier, ExceptionRecord, annotation
-from policy.ssa.entries import part_of
-from policy.ssa.field_values import differences
-from policy.ssa.ownership import is_item
-from policy.ssa.payload import digest_of
-from policy.ssa.reapply import LAST_APPLIED, last_applied
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Invalid
+from copyhold.policy.kube.deep_json import decode_json, encode_json, is_too_deep, limit_depth
+from copyhold.policy.permits.exceptions.record import Earlier, ExceptionRecord, annotation
+from copyhold.policy.ssa.entries import part_of
+from copyhold.policy.ssa.field_values import differences
+from copyhold.policy.ssa.ownership import is_item
+from copyhold.policy.ssa.payload import digest_of
+from copyhold.policy.ssa.reapply import LAST_APPLIED, last_applied
 
 DEPTHS = [253, 255, 1000, 1030, 9990]
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from manager.render.gotemplate.quote import quote
-from policy.kube import go_url
+from copyhold.manager.render.gotemplate.quote import quote
+from copyhold.policy.kube import go_url
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,7 @@ import tracemalloc
 
 import pytest
 
-from policy.kube.goscalars import is_bool, is_float
+from copyhold.policy.kube.goscalars import is_bool, is_float
 
 NUMBERS = [
     "3",

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from policy.kube.jsonpath import BadPath, TooMuch, parse
+from copyhold.policy.kube.jsonpath import BadPath, TooMuch, parse
 
 ROOT = {
     "a": "text",

@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from policy.kube.quantity import INT64_MAX, LONGEST, NotAQuantity, Quantity, QuantityFormat, of, parse
+from copyhold.policy.kube.quantity import INT64_MAX, LONGEST, NotAQuantity, Quantity, QuantityFormat, of, parse
 
 DIGITS = st.text("0123456789", min_size=1, max_size=20)
 SUFFIXES = st.sampled_from(["", "n", "u", "m", "k", "M", "G", "T", "P", "E", "Ki", "Mi", "Gi", "Ti", "Pi", "Ei", "e3", "E-2"])

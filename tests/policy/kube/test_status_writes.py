@@ -2,7 +2,7 @@
 
 import pytest
 
-from policy.kube.status_writes import fingerprint, is_status_write
+from copyhold.policy.kube.status_writes import fingerprint, is_status_write
 
 
 def version(status="1", spec="1", **fields):

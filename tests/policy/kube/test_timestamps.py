@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from policy.kube.timestamps import LATEST, format_time, later, parse_time
+from copyhold.policy.kube.timestamps import LATEST, format_time, later, parse_time
 
 NINE = datetime(2026, 8, 31, 9, tzinfo=UTC)
 

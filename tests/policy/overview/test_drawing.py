@@ -2,12 +2,12 @@
 
 import pytest
 
-from apis.intent import Rollout, Stage
-from apis.reasons import Reason
-from apis.record import Record
-from policy.overview.grid import fits_grid, rows_of
-from policy.overview.stages import stages_of
-from policy.rollout.progress import Progress
+from copyhold.apis.intent import Rollout, Stage
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.policy.overview.grid import fits_grid, rows_of
+from copyhold.policy.overview.stages import stages_of
+from copyhold.policy.rollout.progress import Progress
 from tests.support.build import ref
 
 

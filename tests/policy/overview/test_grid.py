@@ -6,12 +6,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.copyhold.globaltenantresource import KIND
-from apis.kind import Parent
-from apis.reasons import Reason
-from apis.record import SHARED, Record
-from policy.overview.grid import columns_of, matching, rows_of
-from policy.overview.states import State, parent_standing, state_of, unit_standings
+from copyhold.apis.copyhold.globaltenantresource import KIND
+from copyhold.apis.kind import Parent
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED, Record
+from copyhold.policy.overview.grid import columns_of, matching, rows_of
+from copyhold.policy.overview.states import State, parent_standing, state_of, unit_standings
 from tests.support.build import ref
 
 

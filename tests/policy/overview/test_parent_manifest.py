@@ -2,8 +2,8 @@
 
 import pytest
 
-from policy.overview.parent_manifest import shown_parent
-from policy.ssa.payload import LAST_APPLIED
+from copyhold.policy.overview.parent_manifest import shown_parent
+from copyhold.policy.ssa.payload import LAST_APPLIED
 from tests.support.policy.findings import READY, subject
 from tests.support.stage import config_map, group
 

@@ -2,14 +2,14 @@
 
 import pytest
 
-from apis.problems import Blocked
-from manager.client.web.standings import alarms_of
-from policy.findings.collect import findings
-from policy.findings.places import ListedTargets
-from policy.overview.names import parent_name, rollout_name
-from policy.overview.namespaces import Share, namespace_rows, selected_by, tally_of
-from policy.overview.offers import check_takes_request
-from policy.tenancy import Tenancy
+from copyhold.apis.problems import Blocked
+from copyhold.manager.client.web.standings import alarms_of
+from copyhold.policy.findings.collect import findings
+from copyhold.policy.findings.places import ListedTargets
+from copyhold.policy.overview.names import parent_name, rollout_name
+from copyhold.policy.overview.namespaces import Share, namespace_rows, selected_by, tally_of
+from copyhold.policy.overview.offers import check_takes_request
+from copyhold.policy.tenancy import Tenancy
 from tests.support.policy.findings import BLOCKED, BROKEN, CASES, NOW, PAUSED, READY, ago, items, permit, rollout, subject
 from tests.support.stage import config_map, group
 

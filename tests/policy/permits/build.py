@@ -5,11 +5,11 @@ from typing import Any
 
 import pytest
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from policy.permits.errors import Refused
-from policy.permits.phases import lifecycle
-from policy.permits.phases.snapshot import Snapshot
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.phases import lifecycle
+from copyhold.policy.permits.phases.snapshot import Snapshot
 
 MADE = datetime(2026, 8, 31, 10, tzinfo=UTC)
 NOW = MADE + timedelta(minutes=5)

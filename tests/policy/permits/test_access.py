@@ -2,9 +2,9 @@
 
 import pytest
 
-from apis.meta import RBAC, Manifest
-from policy.permits.permissions.access import access_of, namespaces_of
-from policy.permits.permissions.grants import ANYBODY, unresolved
+from copyhold.apis.meta import RBAC, Manifest
+from copyhold.policy.permits.permissions.access import access_of, namespaces_of
+from copyhold.policy.permits.permissions.grants import ANYBODY, unresolved
 
 RULES = {"view": ["pods", "services"], "edit": ["pods", "secrets"]}
 

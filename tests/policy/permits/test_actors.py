@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Manifest
-from policy.permits.approval.actors import SYSTEM, actor_of, requester_of, same
-from policy.permits.errors import Refused
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.approval.actors import SYSTEM, actor_of, requester_of, same
+from copyhold.policy.permits.errors import Refused
 from tests.policy.permits.build import ALICE, permit
 
 

@@ -5,11 +5,11 @@ from hashlib import sha256
 
 import pytest
 
-from apis.copyhold.permitstatus import Phase
-from apis.copyhold.resourcepermit import TRANSITION
-from apis.meta import Manifest
-from policy.permits.errors import Refused
-from policy.permits.phases.annotation import authorize, parse, pending, perform, signed
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.copyhold.resourcepermit import TRANSITION
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.phases.annotation import authorize, parse, pending, perform, signed
 from tests.policy.permits.build import ALICE, NOW, SUE, TOM, at, in_phase, permit, requested, rules, snapshot
 
 

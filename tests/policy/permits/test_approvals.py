@@ -4,11 +4,11 @@ from typing import Any
 
 import pytest
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from apis.problems import Invalid
-from policy.permits.approval.actors import SYSTEM
-from policy.permits.approval.approvals import (
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid
+from copyhold.policy.permits.approval.actors import SYSTEM
+from copyhold.policy.permits.approval.approvals import (
     check_conditions,
     check_reviewer,
     demand,
@@ -17,8 +17,8 @@ from policy.permits.approval.approvals import (
     recheck,
     required_approvals,
 )
-from policy.permits.errors import Refused
-from policy.permits.phases.lifecycle import auto_approve
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.phases.lifecycle import auto_approve
 from tests.policy.permits.build import (
     ALICE,
     BOT,

@@ -4,13 +4,13 @@ from typing import Any
 
 import pytest
 
-from apis.intent import Creation, Group, Policy
-from apis.meta import Manifest, split_api_version
-from manager.apimachinery.crd.structural import from_crd_version
-from manager.apimachinery.kinds.openapi import definition
-from manager.apimachinery.meta.schema import atomic_fields
-from policy.permits.templates.template_warnings import is_unprotected_merge
-from policy.rbac.placeholders import UNKNOWN
+from copyhold.apis.intent import Creation, Group, Policy
+from copyhold.apis.meta import Manifest, split_api_version
+from copyhold.manager.apimachinery.crd.structural import from_crd_version
+from copyhold.manager.apimachinery.kinds.openapi import definition
+from copyhold.manager.apimachinery.meta.schema import atomic_fields
+from copyhold.policy.permits.templates.template_warnings import is_unprotected_merge
+from copyhold.policy.rbac.placeholders import UNKNOWN
 
 
 def pod(**spec: Any) -> Manifest:

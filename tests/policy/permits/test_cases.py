@@ -7,12 +7,12 @@ from datetime import datetime
 
 import pytest
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from policy.permits.audit.trail import append, verify
-from policy.permits.errors import Refused
-from policy.permits.phases import lifecycle
-from policy.permits.phases.schedule import Action, due
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.audit.trail import append, verify
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.phases import lifecycle
+from copyhold.policy.permits.phases.schedule import Action, due
 from tests.policy.permits.build import (
     ALICE,
     MADE,

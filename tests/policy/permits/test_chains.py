@@ -2,9 +2,9 @@
 
 import pytest
 
-from apis.copyhold.resourcepermit import KIND
-from apis.kind import Parent
-from policy.permits.succession import in_one_chain
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.kind import Parent
+from copyhold.policy.permits.succession import in_one_chain
 
 END, LATER = "2026-01-01T01:00:00Z", "2026-01-01T02:00:00Z"
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from policy.permits.exceptions.preview import changed_fields
+from copyhold.policy.permits.exceptions.preview import changed_fields
 
 SPACE = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop", "labels": {"level": "high", "network": "open"}}}
 SECRET = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "shop"}, "data": {"key": "masked"}}

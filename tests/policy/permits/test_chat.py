@@ -5,10 +5,10 @@ from typing import Any
 
 import pytest
 
-from apis.meta import RBAC, Manifest
-from policy.permits.notifications.chat import is_news
-from policy.permits.notifications.chat_grants import SHOWN_GRANTS
-from policy.permits.permissions.risks import Risk
+from copyhold.apis.meta import RBAC, Manifest
+from copyhold.policy.permits.notifications.chat import is_news
+from copyhold.policy.permits.notifications.chat_grants import SHOWN_GRANTS
+from copyhold.policy.permits.permissions.risks import Risk
 from tests.manager.permits.lifecycle import GRANT, Life
 from tests.support.permit.chat import BOTH, LIVES, expire, notification, text
 

@@ -7,14 +7,14 @@ from dataclasses import replace
 import pytest
 from pydantic import BaseModel
 
-from apis.meta import Manifest
-from policy.permits.notifications.chat import chat_lines
-from policy.permits.notifications.chat_text import Line
-from policy.permits.notifications.formats import CHATS, Format, body_of
-from policy.permits.notifications.google_chat import google_chat_message
-from policy.permits.notifications.notification import Event, Notification
-from policy.permits.notifications.slack import slack_message
-from policy.permits.notifications.teams import teams_message
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.notifications.chat import chat_lines
+from copyhold.policy.permits.notifications.chat_text import Line
+from copyhold.policy.permits.notifications.formats import CHATS, Format, body_of
+from copyhold.policy.permits.notifications.google_chat import google_chat_message
+from copyhold.policy.permits.notifications.notification import Event, Notification
+from copyhold.policy.permits.notifications.slack import slack_message
+from copyhold.policy.permits.notifications.teams import teams_message
 from tests.manager.permits.lifecycle import BOB, Life
 from tests.support.chat_schemas import GoogleChatMessage, SlackMessage, TeamsMessage
 from tests.support.permit.chat import LIVES, notification

@@ -3,11 +3,11 @@
 import pytest
 from pydantic import ValidationError
 
-from apis.copyhold.permittemplate import Approvals
-from policy.permits.approval.approvable import check_new
-from policy.permits.approval.terms import objection
-from policy.permits.errors import Refused
-from policy.permits.phases import lifecycle
+from copyhold.apis.copyhold.permittemplate import Approvals
+from copyhold.policy.permits.approval.approvable import check_new
+from copyhold.policy.permits.approval.terms import objection
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.phases import lifecycle
 from tests.policy.permits.build import NOW, SUE, TOM, approved, created, permit, refusal, requested, rules, snapshot, wish
 
 STRICT = {"approvals": rules(requireComment=True)}

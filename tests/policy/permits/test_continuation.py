@@ -2,8 +2,8 @@
 
 import pytest
 
-from apis.meta import RBAC
-from policy.permits.continuation import is_still_rendered
+from copyhold.apis.meta import RBAC
+from copyhold.policy.permits.continuation import is_still_rendered
 from tests.support.api import ref
 
 

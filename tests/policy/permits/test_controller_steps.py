@@ -8,14 +8,14 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from policy.kube.conditions import ready_of
-from policy.kube.timestamps import LATEST, parse_time
-from policy.permits.approval.actors import SYSTEM
-from policy.permits.errors import Refused
-from policy.permits.phases import lifecycle
-from policy.permits.phases.conditions import READY_BY_PHASE
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.kube.timestamps import LATEST, parse_time
+from copyhold.policy.permits.approval.actors import SYSTEM
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.phases import lifecycle
+from copyhold.policy.permits.phases.conditions import READY_BY_PHASE
 from tests.policy.permits.build import (
     ALICE,
     NOW,

@@ -2,7 +2,7 @@
 
 import pytest
 
-from policy.permits.templates.durations import certain_data, data_refusal, default_duration, longest_duration
+from copyhold.policy.permits.templates.durations import certain_data, data_refusal, default_duration, longest_duration
 
 CLAIM = {"apiVersion": "v1", "kind": "PersistentVolumeClaim"}
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from apis.meta import RBAC, Key
-from policy.permits.revocation.emptying import finalizer_patch
+from copyhold.apis.meta import RBAC, Key
+from copyhold.policy.permits.revocation.emptying import finalizer_patch
 
 KEPT = {"deletionTimestamp": "2026-01-01T00:00:00Z", "finalizers": ["example.com/keep"]}
 

@@ -4,11 +4,11 @@ from datetime import timedelta
 
 import pytest
 
-from policy.kube.timestamps import format_time, parse_time
-from policy.permits.audit.ending import Ending, ending_of
-from policy.permits.phases import manager_steps
-from policy.permits.phases.transition import Transition
-from policy.permits.reasons import TransitionReason
+from copyhold.policy.kube.timestamps import format_time, parse_time
+from copyhold.policy.permits.audit.ending import Ending, ending_of
+from copyhold.policy.permits.phases import manager_steps
+from copyhold.policy.permits.phases.transition import Transition
+from copyhold.policy.permits.reasons import TransitionReason
 from tests.manager.permits.lifecycle import ALICE, BOB, Life
 
 

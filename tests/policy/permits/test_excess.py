@@ -4,18 +4,18 @@ from datetime import timedelta
 
 import pytest
 
-from apis.copyhold.resourcepermit import KIND
-from apis.kind import Parent
-from apis.meta import MANAGED, ORIGIN_PREFIX, RBAC, Key
-from policy.findings.collect import findings
-from policy.permits.audit.excess import excess_of
-from policy.permits.audit.period import period_of
-from policy.permits.phases.manager_steps import retain
-from policy.permits.phases.schedule import with_active
-from policy.permits.revocation.outcome import last_entry, overdue_entry
-from policy.permits.revocation.remains import Query, remaining, search_result
-from policy.permits.revocation.sessions import session_warning
-from policy.ssa.origin import origin_value
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import MANAGED, ORIGIN_PREFIX, RBAC, Key
+from copyhold.policy.findings.collect import findings
+from copyhold.policy.permits.audit.excess import excess_of
+from copyhold.policy.permits.audit.period import period_of
+from copyhold.policy.permits.phases.manager_steps import retain
+from copyhold.policy.permits.phases.schedule import with_active
+from copyhold.policy.permits.revocation.outcome import last_entry, overdue_entry
+from copyhold.policy.permits.revocation.remains import Query, remaining, search_result
+from copyhold.policy.permits.revocation.sessions import session_warning
+from copyhold.policy.ssa.origin import origin_value
 from tests.manager.permits.lifecycle import BOB, Life
 from tests.support.permit.excess import widened
 

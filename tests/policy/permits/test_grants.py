@@ -6,18 +6,18 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.copyhold.permitstatus import Grant
-from apis.meta import Manifest
-from manager.apimachinery.meta.attributes import RequestAttributes, User
-from manager.embedded.auth.rule import RbacRule
-from policy.cel import Budget, CelError, Environment, Exhausted, prepare
-from policy.cel.environment import vocabulary
-from policy.cel.ext import LIBRARIES
-from policy.cel.optionals import OPTIONAL
-from policy.cel.standard import STANDARD
-from policy.cel.types import DYN
-from policy.permits.permissions import grants
-from policy.permits.permissions.grants import (
+from copyhold.apis.copyhold.permitstatus import Grant
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.meta.attributes import RequestAttributes, User
+from copyhold.manager.embedded.auth.rule import RbacRule
+from copyhold.policy.cel import Budget, CelError, Environment, Exhausted, prepare
+from copyhold.policy.cel.environment import vocabulary
+from copyhold.policy.cel.ext import LIBRARIES
+from copyhold.policy.cel.optionals import OPTIONAL
+from copyhold.policy.cel.standard import STANDARD
+from copyhold.policy.cel.types import DYN
+from copyhold.policy.permits.permissions import grants
+from copyhold.policy.permits.permissions.grants import (
     LARGEST,
     LIBRARY,
     MOST,

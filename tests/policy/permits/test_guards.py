@@ -5,17 +5,17 @@ from typing import Any
 
 import pytest
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import FINALIZER, Manifest
-from policy.permits.approval.approvable import check_approvable, check_reason
-from policy.permits.approval.approvals import met, recheck
-from policy.permits.audit.trail import seal_text
-from policy.permits.errors import Refused
-from policy.permits.permissions.grantees import is_grantee
-from policy.permits.phases.extension import ended_early, ends_with, start_of
-from policy.permits.phases.lifecycle import apply_request, begin, expire
-from policy.permits.phases.restore import arrives_as_copy, is_copy
-from policy.permits.phases.snapshot import Snapshot
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import FINALIZER, Manifest
+from copyhold.policy.permits.approval.approvable import check_approvable, check_reason
+from copyhold.policy.permits.approval.approvals import met, recheck
+from copyhold.policy.permits.audit.trail import seal_text
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.permissions.grantees import is_grantee
+from copyhold.policy.permits.phases.extension import ended_early, ends_with, start_of
+from copyhold.policy.permits.phases.lifecycle import apply_request, begin, expire
+from copyhold.policy.permits.phases.restore import arrives_as_copy, is_copy
+from copyhold.policy.permits.phases.snapshot import Snapshot
 from tests.policy.permits.build import (
     BOT,
     NOW,

@@ -2,9 +2,9 @@
 
 import pytest
 
-from policy.permits.approval.actors import actor_of, may_be_same, same, why_same
-from policy.permits.revocation.offboarding import permits_of
-from policy.platforms import NO_PRESET, PRESETS
+from copyhold.policy.permits.approval.actors import actor_of, may_be_same, same, why_same
+from copyhold.policy.permits.revocation.offboarding import permits_of
+from copyhold.policy.platforms import NO_PRESET, PRESETS
 
 EKS = PRESETS["eks"]
 DEV, ADMIN = "AWSReservedSSO_dev_1", "AWSReservedSSO_admin_2"

@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Manifest
-from policy.permits.permissions.indirect_grants import IndirectGrant, indirect_grants, needs_live, unresolved_grant
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.permissions.indirect_grants import IndirectGrant, indirect_grants, needs_live, unresolved_grant
 from tests.support.api import ref
 
 PLACE = "solar"

@@ -5,11 +5,11 @@ from datetime import UTC, datetime
 
 import pytest
 
-from apis.intent import Deletion
-from apis.meta import RBAC, Key, Manifest
-from apis.reasons import Reason
-from policy.kube.velero import EXCLUDE_LABEL, RESTORE_LABEL
-from policy.permits.revocation.leftovers import (
+from copyhold.apis.intent import Deletion
+from copyhold.apis.meta import RBAC, Key, Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.policy.kube.velero import EXCLUDE_LABEL, RESTORE_LABEL
+from copyhold.policy.permits.revocation.leftovers import (
     UNKNOWN_FIELDS,
     UNKNOWN_POLICY,
     awaits_entries,
@@ -17,12 +17,12 @@ from policy.permits.revocation.leftovers import (
     has_ended,
     with_actual_end,
 )
-from policy.plan.decide import Item, Verb
-from policy.plan.ownership.peers import Peer, Proof
-from policy.ssa.orphaning import orphan_patch
-from policy.ssa.ownership import Holding, Live
-from policy.ssa.payload import payload
-from policy.ssa.permit_marks import PermitMarks, permit_marks
+from copyhold.policy.plan.decide import Item, Verb
+from copyhold.policy.plan.ownership.peers import Peer, Proof
+from copyhold.policy.ssa.orphaning import orphan_patch
+from copyhold.policy.ssa.ownership import Holding, Live
+from copyhold.policy.ssa.payload import payload
+from copyhold.policy.ssa.permit_marks import PermitMarks, permit_marks
 from tests.support.build import want
 
 NOW = datetime(2026, 3, 1, 12, tzinfo=UTC)

@@ -8,11 +8,11 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from policy.permits.approval.actors import SYSTEM
-from policy.permits.errors import Refused
-from policy.permits.phases.lifecycle import TRANSITIONS, StatusChange, apply_request
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.approval.actors import SYSTEM
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.phases.lifecycle import TRANSITIONS, StatusChange, apply_request
 from tests.policy.permits.build import (
     ALICE,
     BOT,

@@ -6,10 +6,18 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Manifest
-from policy.permits.notifications import delivery
-from policy.permits.notifications.delivery import DeliveryResult, Entry, backoff, overflow, result_of, retry_after, sending_order
-from policy.permits.notifications.summary import length_of, summarize
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.notifications import delivery
+from copyhold.policy.permits.notifications.delivery import (
+    DeliveryResult,
+    Entry,
+    backoff,
+    overflow,
+    result_of,
+    retry_after,
+    sending_order,
+)
+from copyhold.policy.permits.notifications.summary import length_of, summarize
 from tests.manager.permits.lifecycle import BOB, GRANT, START, Life
 
 

@@ -4,9 +4,9 @@ from itertools import permutations
 
 import pytest
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from policy.permits.revocation.offboarding import in_ending_order, may_reach_anybody, other_grants, permits_of
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.revocation.offboarding import in_ending_order, may_reach_anybody, other_grants, permits_of
 from tests.policy.permits.build import ALICE, PODS, SUE
 from tests.support.permit.overlap import one
 

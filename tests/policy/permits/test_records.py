@@ -2,13 +2,13 @@
 
 import pytest
 
-from apis.copyhold.resourcepermit import KIND, TemplateKind
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.problems import Unavailable
-from policy.kube.timestamps import format_time
-from policy.permits.phases.manager_steps import expire
-from policy.permits.revocation.records import (
+from copyhold.apis.copyhold.resourcepermit import KIND, TemplateKind
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Unavailable
+from copyhold.policy.kube.timestamps import format_time
+from copyhold.policy.permits.phases.manager_steps import expire
+from copyhold.policy.permits.revocation.records import (
     TENANT_LIMIT,
     Usage,
     exceeded_limit,

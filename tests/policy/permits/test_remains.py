@@ -4,13 +4,21 @@ from datetime import timedelta
 
 import pytest
 
-from apis.meta import Manifest
-from policy.kube.timestamps import format_time, parse_time
-from policy.permits.phases.extension import ended_early
-from policy.permits.phases.manager_steps import retain
-from policy.permits.phases.schedule import with_active
-from policy.permits.revocation.outcome import announceable, is_open, last_entry
-from policy.permits.revocation.remains import Query, due_queries, queries, remaining, retry_of, search_result, with_search
+from copyhold.apis.meta import Manifest
+from copyhold.policy.kube.timestamps import format_time, parse_time
+from copyhold.policy.permits.phases.extension import ended_early
+from copyhold.policy.permits.phases.manager_steps import retain
+from copyhold.policy.permits.phases.schedule import with_active
+from copyhold.policy.permits.revocation.outcome import announceable, is_open, last_entry
+from copyhold.policy.permits.revocation.remains import (
+    Query,
+    due_queries,
+    queries,
+    remaining,
+    retry_of,
+    search_result,
+    with_search,
+)
 from tests.manager.permits.lifecycle import BOB, GRANT, Life
 
 OLD, NEW = "2026-03-01T11:00:00Z", "2026-03-01T12:10:00Z"

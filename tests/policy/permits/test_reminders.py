@@ -5,12 +5,12 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Manifest
-from policy.permits.notifications.formats import Format
-from policy.permits.notifications.notification import Notification
-from policy.permits.notifications.reminders import Reminder, continued_by, due_reminder
-from policy.permits.notifications.subscription import parse_subscription
-from policy.permits.phases.conditions import with_ready
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.notifications.formats import Format
+from copyhold.policy.permits.notifications.notification import Notification
+from copyhold.policy.permits.notifications.reminders import Reminder, continued_by, due_reminder
+from copyhold.policy.permits.notifications.subscription import parse_subscription
+from copyhold.policy.permits.phases.conditions import with_ready
 from tests.manager.permits.lifecycle import BOB, START, Life
 from tests.support.permit.chat import expire, notification, send_back, text
 

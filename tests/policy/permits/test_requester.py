@@ -2,9 +2,9 @@
 
 import pytest
 
-from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, Manifest
-from policy.permits.approval.requester import Standing, binders_of, bindings_of
-from policy.ssa.origin import PERMIT_MANAGER
+from copyhold.apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, Manifest
+from copyhold.policy.permits.approval.requester import Standing, binders_of, bindings_of
+from copyhold.policy.ssa.origin import PERMIT_MANAGER
 from tests.policy.permits.build import ALICE, BOT, UID
 
 CREATE = {"apiGroups": ["copyhold.dev"], "resources": ["resourcepermits"], "verbs": ["create"]}

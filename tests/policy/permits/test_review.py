@@ -4,10 +4,10 @@ from typing import Any
 
 import pytest
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from policy.permits.errors import Refused
-from policy.permits.phases.lifecycle import apply_request
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.phases.lifecycle import apply_request
 from tests.policy.permits.build import ALICE, BOT, NOW, SECRETS, SUE, TOM, at, permit, refusal, requested, rules, snapshot, wish
 
 # A review.

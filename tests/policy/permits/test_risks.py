@@ -2,9 +2,9 @@
 
 import pytest
 
-from apis.meta import RBAC
-from policy.permits.permissions.grants import unresolved
-from policy.permits.permissions.risks import Risk, risks_of, worst_first
+from copyhold.apis.meta import RBAC
+from copyhold.policy.permits.permissions.grants import unresolved
+from copyhold.policy.permits.permissions.risks import Risk, risks_of, worst_first
 
 
 @pytest.mark.parametrize(

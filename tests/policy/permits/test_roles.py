@@ -6,11 +6,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.copyhold.permitstatus import RoleSeen
-from apis.meta import Manifest
-from policy.permits.permissions.bindings import BoundRole, RbacObjects, resolve_bindings, rows
-from policy.permits.permissions.indirect_grants import IndirectGrant
-from policy.permits.permissions.roles import Binding, Role, RoleKey, laid_over, role_status, rules_of, subject, takers
+from copyhold.apis.copyhold.permitstatus import RoleSeen
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.permissions.bindings import BoundRole, RbacObjects, resolve_bindings, rows
+from copyhold.policy.permits.permissions.indirect_grants import IndirectGrant
+from copyhold.policy.permits.permissions.roles import Binding, Role, RoleKey, laid_over, role_status, rules_of, subject, takers
 from tests.support.api import ref
 
 API = "rbac.authorization.k8s.io/v1"

@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from apis.copyhold.resourcepermittemplate import ResourcePermitTemplateSpec
-from manager.dryrun.template_outline import outlined
-from policy.permits.templates.runner_writes import LIMIT, needed_writes
-from policy.rbac.outlines import of_permit_template
+from copyhold.apis.copyhold.resourcepermittemplate import ResourcePermitTemplateSpec
+from copyhold.manager.dryrun.template_outline import outlined
+from copyhold.policy.permits.templates.runner_writes import LIMIT, needed_writes
+from copyhold.policy.rbac.outlines import of_permit_template
 from tests.support.api import ref
 
 SCHEMA = {"type": "object", "properties": {"free": {"type": "string"}, "size": {"type": "string", "enum": ["s", "m"]}}}

@@ -2,9 +2,9 @@
 
 import pytest
 
-from policy.permits.notifications.formats import Format
-from policy.permits.notifications.notification import Event
-from policy.permits.notifications.subscription import InvalidKey, parse_subscription
+from copyhold.policy.permits.notifications.formats import Format
+from copyhold.policy.permits.notifications.notification import Event
+from copyhold.policy.permits.notifications.subscription import InvalidKey, parse_subscription
 from tests.manager.permits.lifecycle import Life
 from tests.support.permit.chat import notification
 

@@ -5,10 +5,10 @@ from typing import Any
 
 import pytest
 
-from apis.copyhold.resourcepermit import KIND
-from apis.kind import Parent
-from apis.meta import Key
-from policy.permits.succession import continues_exception, extends, is_starting_follow_up, succeeds
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.policy.permits.succession import continues_exception, extends, is_starting_follow_up, succeeds
 
 NOW = datetime(2026, 3, 1, 12, tzinfo=UTC)
 

@@ -4,22 +4,22 @@ from datetime import timedelta
 
 import pytest
 
-from apis.copyhold.resourcepermit import KIND
-from apis.kind import Parent
-from manager.cli.permit.describe import facts
-from manager.permits.controller.events import notice
-from policy.findings.collect import findings
-from policy.findings.finding import Urgency
-from policy.permits.audit.activity import granted_by
-from policy.permits.audit.period import period_of
-from policy.permits.notifications.chat import calls_group
-from policy.permits.notifications.formats import Format
-from policy.permits.notifications.notification import Event
-from policy.permits.notifications.reminders import anchor_of
-from policy.permits.notifications.subscription import parse_subscription
-from policy.permits.phases.conditions import with_ready
-from policy.permits.phases.extension import start_of
-from policy.permits.phases.manager_steps import supersede
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.kind import Parent
+from copyhold.manager.cli.permit.describe import facts
+from copyhold.manager.permits.controller.events import notice
+from copyhold.policy.findings.collect import findings
+from copyhold.policy.findings.finding import Urgency
+from copyhold.policy.permits.audit.activity import granted_by
+from copyhold.policy.permits.audit.period import period_of
+from copyhold.policy.permits.notifications.chat import calls_group
+from copyhold.policy.permits.notifications.formats import Format
+from copyhold.policy.permits.notifications.notification import Event
+from copyhold.policy.permits.notifications.reminders import anchor_of
+from copyhold.policy.permits.notifications.subscription import parse_subscription
+from copyhold.policy.permits.phases.conditions import with_ready
+from copyhold.policy.permits.phases.extension import start_of
+from copyhold.policy.permits.phases.manager_steps import supersede
 from tests.manager.permits.lifecycle import BOB, Life
 from tests.support.permit.chat import notification, text
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from policy.permits.approval.template_edits import is_edited, with_review, with_template_digest
+from copyhold.policy.permits.approval.template_edits import is_edited, with_review, with_template_digest
 from tests.support.api import ref
 
 GROUP = {"targets": [ref("v1", "ConfigMap", "a")]}

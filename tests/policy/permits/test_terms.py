@@ -2,13 +2,13 @@
 
 import pytest
 
-from apis.meta import Manifest
-from policy.kube.conditions import ready_of
-from policy.permits.approval.approvals import check_conditions, recheck
-from policy.permits.approval.terms import check_automatic, check_start, objection, start_objection
-from policy.permits.errors import Refused
-from policy.permits.phases import lifecycle
-from policy.permits.phases.waiting import while_waiting
+from copyhold.apis.meta import Manifest
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.permits.approval.approvals import check_conditions, recheck
+from copyhold.policy.permits.approval.terms import check_automatic, check_start, objection, start_objection
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.phases import lifecycle
+from copyhold.policy.permits.phases.waiting import while_waiting
 from tests.policy.permits.build import (
     ALICE,
     BOT,

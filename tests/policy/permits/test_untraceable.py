@@ -2,8 +2,8 @@
 
 import pytest
 
-from apis.meta import Manifest
-from policy.permits.revocation.untraceable import untraceable_note
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.revocation.untraceable import untraceable_note
 
 
 def grant(verb: str, resource: str, group: str = "") -> Manifest:

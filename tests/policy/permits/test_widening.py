@@ -2,9 +2,9 @@
 
 import pytest
 
-from apis.meta import Manifest
-from policy.permits.notifications.reminders import anchor_of
-from policy.permits.permissions.widening import MAX_ENTRIES, gained, widen
+from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.notifications.reminders import anchor_of
+from copyhold.policy.permits.permissions.widening import MAX_ENTRIES, gained, widen
 from tests.manager.permits.lifecycle import GRANT, Life
 
 

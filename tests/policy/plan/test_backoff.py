@@ -6,9 +6,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from apis.problems import Blocked, Conflict, Expired, Forbidden, Gone, Invalid, Problem, Stale, Unavailable
-from apis.reasons import Reason
-from policy.plan.writing.backoff import (
+from copyhold.apis.problems import Blocked, Conflict, Expired, Forbidden, Gone, Invalid, Problem, Stale, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.writing.backoff import (
     FIGHT_CAP,
     FIGHT_LIMIT,
     FIGHT_WINDOW,

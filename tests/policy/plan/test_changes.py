@@ -4,12 +4,12 @@ from dataclasses import replace
 
 import pytest
 
-from apis.intent import Deletion, GroupRef, Pace
-from apis.reasons import Reason
-from apis.record import PendingChange
-from policy.plan.changes import is_replaced, numbered, with_pending_change
-from policy.plan.decide import Decision, Verb, decide
-from policy.plan.order import Plan
+from copyhold.apis.intent import Deletion, GroupRef, Pace
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import PendingChange
+from copyhold.policy.plan.changes import is_replaced, numbered, with_pending_change
+from copyhold.policy.plan.decide import Decision, Verb, decide
+from copyhold.policy.plan.order import Plan
 from tests.support.build import OWNER, hold, item, live, record, want
 from tests.support.policy.removal_guards import index
 

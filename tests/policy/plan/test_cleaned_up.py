@@ -4,11 +4,11 @@ from dataclasses import replace
 
 import pytest
 
-from apis.reasons import Reason
-from policy.kube.jobs import Ending, ending_of
-from policy.plan.decide import Verb, decide
-from policy.plan.records import settle
-from policy.plan.writing.cleaned_up import unless_cleaned_up
+from copyhold.apis.reasons import Reason
+from copyhold.policy.kube.jobs import Ending, ending_of
+from copyhold.policy.plan.decide import Verb, decide
+from copyhold.policy.plan.records import settle
+from copyhold.policy.plan.writing.cleaned_up import unless_cleaned_up
 from tests.support.build import OWNER, entry, item, record, want
 
 RUNNING = {"ok": False, "reason": Reason.PROGRESSING}

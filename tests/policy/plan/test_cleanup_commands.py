@@ -2,8 +2,8 @@
 
 import pytest
 
-from apis.meta import ACCOUNT_PREFIX, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, Key
-from policy.removal.cleanup import NOTE_BYTES, Cleanup, cleanup_of, describe, release_command
+from copyhold.apis.meta import ACCOUNT_PREFIX, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, Key
+from copyhold.policy.removal.cleanup import NOTE_BYTES, Cleanup, cleanup_of, describe, release_command
 
 
 @pytest.mark.parametrize(

@@ -2,9 +2,9 @@
 
 import pytest
 
-from apis.reasons import Reason
-from apis.record import PendingChange
-from policy.removal.confirmations import confirm, delays
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import PendingChange
+from copyhold.policy.removal.confirmations import confirm, delays
 from tests.support.build import parent, record
 from tests.support.policy.removal_guards import index
 

@@ -4,17 +4,17 @@ from dataclasses import replace
 
 import pytest
 
-from apis.meta import MANAGED, ORPHANED, PARENT_PREFIX, Key
-from apis.reasons import Reason
-from apis.record import PendingChange
-from policy.inventory.items import records_of, status_items
-from policy.inventory.shards import decode, encode
-from policy.plan.changes import is_harmless
-from policy.plan.decide import Verb, decide
-from policy.plan.order import Plan
-from policy.removal.budget import Pruned, limit
-from policy.removal.confirm_settings import ConfirmSettings
-from policy.removal.containers import (
+from copyhold.apis.meta import MANAGED, ORPHANED, PARENT_PREFIX, Key
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import PendingChange
+from copyhold.policy.inventory.items import records_of, status_items
+from copyhold.policy.inventory.shards import decode, encode
+from copyhold.policy.plan.changes import is_harmless
+from copyhold.policy.plan.decide import Verb, decide
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.removal.budget import Pruned, limit
+from copyhold.policy.removal.confirm_settings import ConfirmSettings
+from copyhold.policy.removal.containers import (
     Content,
     Stay,
     containers_of,

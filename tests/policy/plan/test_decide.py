@@ -6,28 +6,28 @@ from typing import Any
 
 import pytest
 
-from apis.copyhold.globaltenantresource import KIND as GLOBAL
-from apis.instance_keys import OUTPUT_FINALIZER
-from apis.intent import Creation, WriteOptions
-from apis.kind import Parent
-from apis.meta import SUCCEEDS
-from apis.problems import Blocked, Problem, Unavailable
-from apis.reasons import Reason
-from apis.record import Record
-from apis.traits import LIBRARY_OWNER, PERMIT, RESOURCE, V1_INSTANCE, V2_INSTANCE, Traits
-from manager.hand_over import HandOverTargets
-from manager.reconcile.applying.executor import ACTIONS
-from manager.reconcile.target_hooks import TargetHooks, target_hooks_of
-from policy.plan.decide import PRUNES, TABLE, WRITES, Decision, Item, Owner, Row, Verb, column_of, decide
-from policy.plan.hooks import PlanHooks
-from policy.plan.ownership.peers import Proof
-from policy.plan.ownership.relation import Relation, relation_of
-from policy.plan.writing.conflicts import conflict_basis
-from policy.ssa.origin import Origin
-from policy.ssa.ownership import Live
-from policy.ssa.payload import Desired
-from policy.ssa.predecessor import Predecessor
-from policy.ssa.retention import Retention
+from copyhold.apis.copyhold.globaltenantresource import KIND as GLOBAL
+from copyhold.apis.instance_keys import OUTPUT_FINALIZER
+from copyhold.apis.intent import Creation, WriteOptions
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import SUCCEEDS
+from copyhold.apis.problems import Blocked, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.traits import LIBRARY_OWNER, PERMIT, RESOURCE, V1_INSTANCE, V2_INSTANCE, Traits
+from copyhold.manager.hand_over import HandOverTargets
+from copyhold.manager.reconcile.applying.executor import ACTIONS
+from copyhold.manager.reconcile.target_hooks import TargetHooks, target_hooks_of
+from copyhold.policy.plan.decide import PRUNES, TABLE, WRITES, Decision, Item, Owner, Row, Verb, column_of, decide
+from copyhold.policy.plan.hooks import PlanHooks
+from copyhold.policy.plan.ownership.peers import Proof
+from copyhold.policy.plan.ownership.relation import Relation, relation_of
+from copyhold.policy.plan.writing.conflicts import conflict_basis
+from copyhold.policy.ssa.origin import Origin
+from copyhold.policy.ssa.ownership import Live
+from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.ssa.predecessor import Predecessor
+from copyhold.policy.ssa.retention import Retention
 from tests.support.build import INSTANCE, OTHER, OWNER, SHARED_MANAGER, hold, item, live, record, want
 
 WANT = want()

@@ -5,15 +5,15 @@ from dataclasses import replace
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.intent import Creation, Deletion
-from apis.problems import Unavailable
-from apis.reasons import Reason
-from policy.plan.decide import PRUNES, Item, Verb, decide
-from policy.plan.ownership.peers import Proof
-from policy.plan.records import settle
-from policy.plan.writing.conflicts import conflict_basis
-from policy.ssa.ownership import Live
-from policy.ssa.payload import Desired
+from copyhold.apis.intent import Creation, Deletion
+from copyhold.apis.problems import Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.decide import PRUNES, Item, Verb, decide
+from copyhold.policy.plan.ownership.peers import Proof
+from copyhold.policy.plan.records import settle
+from copyhold.policy.plan.writing.conflicts import conflict_basis
+from copyhold.policy.ssa.ownership import Live
+from copyhold.policy.ssa.payload import Desired
 from tests.support.build import FIELDS, ME, OTHER, OWNER, hold, item, live, record, want
 
 UNREADABLE = Unavailable("the server is gone")

@@ -4,11 +4,11 @@ from dataclasses import replace
 
 import pytest
 
-from apis.reasons import Reason
-from policy.plan.decide import Decision, Verb, decide
-from policy.ssa.ownership import observe
-from policy.ssa.retention import Retention
-from policy.stakater.plan_hooks import UNKNOWN_POLICY
+from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.decide import Decision, Verb, decide
+from copyhold.policy.ssa.ownership import observe
+from copyhold.policy.ssa.retention import Retention
+from copyhold.policy.stakater.plan_hooks import UNKNOWN_POLICY
 from tests.support.build import INSTANCE, ME, OTHER, OWNER, SHARED_MANAGER, hold, item, live, parent, record, want
 from tests.support.pruning import MAP, Scene
 

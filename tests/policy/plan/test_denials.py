@@ -2,10 +2,10 @@
 
 import pytest
 
-from apis.intent import Identity
-from apis.problems import Forbidden
-from policy.plan.messages.denials import Denial, denial_in
-from policy.plan.messages.failures import summary
+from copyhold.apis.intent import Identity
+from copyhold.apis.problems import Forbidden
+from copyhold.policy.plan.messages.denials import Denial, denial_in
+from copyhold.policy.plan.messages.failures import summary
 
 USER = 'User "system:serviceaccount:ops:deployer"'
 

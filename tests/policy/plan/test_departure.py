@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 
-from apis.intent import Group, Query
-from policy.plan.producers.departure import departures
+from copyhold.apis.intent import Group, Query
+from copyhold.policy.plan.producers.departure import departures
 from tests.support.build import record, want
 from tests.support.policy.tenancy import RESERVED, WORLD, intent
 from tests.support.stage import config_map

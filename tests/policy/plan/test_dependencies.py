@@ -7,11 +7,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.problems import Blocked, Invalid
-from apis.reasons import Reason
-from apis.record import SHARED, Record
-from policy.plan.dependencies import check_dependencies, has_only_earlier_failures, tolerated_failures, works_elsewhere
-from policy.record_index import RecordIndex
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED, Record
+from copyhold.policy.plan.dependencies import check_dependencies, has_only_earlier_failures, tolerated_failures, works_elsewhere
+from copyhold.policy.record_index import RecordIndex
 from tests.support.build import record, want
 
 Graph = Mapping[str, Sequence[str]]

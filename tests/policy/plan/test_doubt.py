@@ -4,13 +4,13 @@ from dataclasses import replace
 
 import pytest
 
-from apis.intent import Group, Intent, Query, Scope, ScopeKind
-from apis.parts import several
-from apis.record import SHARED
-from policy.plan.producers.departure import departures
-from policy.plan.producers.doubt import Failures, may_be_kept_elsewhere
-from policy.plan.producers.failed_items import FailedItems
-from policy.tenancy import Tenancy, tenancy
+from copyhold.apis.intent import Group, Intent, Query, Scope, ScopeKind
+from copyhold.apis.parts import several
+from copyhold.apis.record import SHARED
+from copyhold.policy.plan.producers.departure import departures
+from copyhold.policy.plan.producers.doubt import Failures, may_be_kept_elsewhere
+from copyhold.policy.plan.producers.failed_items import FailedItems
+from copyhold.policy.tenancy import Tenancy, tenancy
 from tests.support.build import record, want
 from tests.support.policy.tenancy import space, tenant
 

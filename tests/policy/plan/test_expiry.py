@@ -4,12 +4,12 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from apis.intent import Deletion, Group, Policy
-from apis.meta import Ref
-from apis.record import Record
-from policy.inventory.shards import decode, encode
-from policy.removal.expiry import has_ended, revocable, seconds_left, with_ends
-from policy.rollout import findings
+from copyhold.apis.intent import Deletion, Group, Policy
+from copyhold.apis.meta import Ref
+from copyhold.apis.record import Record
+from copyhold.policy.inventory.shards import decode, encode
+from copyhold.policy.removal.expiry import has_ended, revocable, seconds_left, with_ends
+from copyhold.policy.rollout import findings
 from tests.support import build
 from tests.support.pruning import BINDING, MAP
 

@@ -2,10 +2,10 @@
 
 import pytest
 
-from apis.meta import Ref
-from apis.reasons import Reason
-from apis.record import Record
-from policy.plan.messages.failures import SUMMARY, line, summary, target_causes, unit_causes
+from copyhold.apis.meta import Ref
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.policy.plan.messages.failures import SUMMARY, line, summary, target_causes, unit_causes
 
 
 def failed(namespace: str, message: str) -> Record:

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from apis.reasons import Reason
-from policy.plan.order import Plan
-from policy.removal.evidence import Evidence
-from policy.removal.gates import GATES, judge
+from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.removal.evidence import Evidence
+from copyhold.policy.removal.gates import GATES, judge
 from tests.support.build import OWNER, policy, record
 from tests.support.evidence import evidence
 from tests.support.policy.data import CLAIM, SPACE, removal

@@ -4,11 +4,11 @@ from dataclasses import replace
 
 import pytest
 
-from apis.intent import Group, GroupRef, Intent, Pace, Policy, Query, Rollout, Scope, ScopeKind
-from policy.plan.decide import Item, decide
-from policy.plan.groups import CurrentGroups, group_refs
-from policy.plan.order import distinct
-from policy.plan.records import settle
+from copyhold.apis.intent import Group, GroupRef, Intent, Pace, Policy, Query, Rollout, Scope, ScopeKind
+from copyhold.policy.plan.decide import Item, decide
+from copyhold.policy.plan.groups import CurrentGroups, group_refs
+from copyhold.policy.plan.order import distinct
+from copyhold.policy.plan.records import settle
 from tests.support.build import OWNER, hold, live, record, want
 
 UNNAMED = Group("", template="a")

@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from apis.intent import Family, Group, Intent, Query, Scope, ScopeKind
-from apis.selector import Selector
-from policy.plan.messages.hints import (
+from copyhold.apis.intent import Family, Group, Intent, Query, Scope, ScopeKind
+from copyhold.apis.selector import Selector
+from copyhold.policy.plan.messages.hints import (
     Finding,
     ScopeHints,
     copy_finding,
@@ -15,7 +15,7 @@ from policy.plan.messages.hints import (
     source_hints,
     template_finding,
 )
-from policy.tenancy import UNCLEAR, Tenancy, select, tenancy
+from copyhold.policy.tenancy import UNCLEAR, Tenancy, select, tenancy
 from tests.support.policy.namespace_names import named
 from tests.support.policy.tenancy import RESERVED, space, tenant
 

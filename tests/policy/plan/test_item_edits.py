@@ -4,17 +4,17 @@ from dataclasses import replace
 
 import pytest
 
-from apis.intent import Engine, Group, Intent, NameFilter, Pace, Query, Scope, ScopeKind
-from apis.parts import MAX_LISTED, several
-from apis.reasons import Reason
-from apis.record import SHARED
-from apis.selector import Requirement, Selector
-from policy.plan.changes import with_record
-from policy.plan.decision import Decision, Item, Verb
-from policy.plan.for_each.item_edits import selection_digest, with_item_edits
-from policy.plan.groups import CurrentGroups
-from policy.plan.order import Plan
-from policy.rollout.items import is_on_ignore_list, parts_that_count, with_outdated
+from copyhold.apis.intent import Engine, Group, Intent, NameFilter, Pace, Query, Scope, ScopeKind
+from copyhold.apis.parts import MAX_LISTED, several
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED
+from copyhold.apis.selector import Requirement, Selector
+from copyhold.policy.plan.changes import with_record
+from copyhold.policy.plan.decision import Decision, Item, Verb
+from copyhold.policy.plan.for_each.item_edits import selection_digest, with_item_edits
+from copyhold.policy.plan.groups import CurrentGroups
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.rollout.items import is_on_ignore_list, parts_that_count, with_outdated
 from tests.support.build import OWNER, record, want
 
 ITEM = "Secret solar-dev/a"

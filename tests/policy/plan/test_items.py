@@ -7,22 +7,22 @@ from unittest.mock import Mock
 
 import pytest
 
-from apis.intent import Intent, Query, Scope, ScopeKind
-from apis.meta import Key
-from apis.parts import MAX_LISTED, is_several, is_shared_with_spec, item_key, part, several, split_part
-from apis.problems import Problem
-from apis.record import PendingChange
-from policy.inventory.items import records_of, status_items
-from policy.inventory.shards import decode, encode
-from policy.plan.for_each.item_edits import ItemDigest, item_digest
-from policy.plan.for_each.items import (
+from copyhold.apis.intent import Intent, Query, Scope, ScopeKind
+from copyhold.apis.meta import Key
+from copyhold.apis.parts import MAX_LISTED, is_several, is_shared_with_spec, item_key, part, several, split_part
+from copyhold.apis.problems import Problem
+from copyhold.apis.record import PendingChange
+from copyhold.policy.inventory.items import records_of, status_items
+from copyhold.policy.inventory.shards import decode, encode
+from copyhold.policy.plan.for_each.item_edits import ItemDigest, item_digest
+from copyhold.policy.plan.for_each.items import (
     check_namespace,
     may_replace,
     without_rivals,
 )
-from policy.plan.producers.departure import has_left_tenant
-from policy.plan.producers.failed_items import FailedItems
-from policy.tenancy import Tenancy, Unit
+from copyhold.policy.plan.producers.departure import has_left_tenant
+from copyhold.policy.plan.producers.failed_items import FailedItems
+from copyhold.policy.tenancy import Tenancy, Unit
 from tests.support.build import record, want
 from tests.support.policy.items import INTENT, group, keeps
 
@@ -203,7 +203,7 @@ def test_a_shared_target_waits_only_for_its_own_items(sharers, related):
 
 def test_a_shared_target_is_not_compared_with_each_failed_item(monkeypatch):
     failed, shared = failing(A), record(want("a-d"), item=several([B, ""]))
-    monkeypatch.setattr("apis.parts.blake2b", hashing := Mock(wraps=blake2b))
+    monkeypatch.setattr("copyhold.apis.parts.blake2b", hashing := Mock(wraps=blake2b))
     assert not keeps(failed, shared)
     assert not hashing.called
 

@@ -5,12 +5,12 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Ref
-from apis.problems import Forbidden, Invalid, Problem, Unavailable
-from apis.reasons import Reason
-from apis.record import Record
-from policy.plan.decide import Item, Owner, decide
-from policy.plan.records import settle
+from copyhold.apis.meta import Ref
+from copyhold.apis.problems import Forbidden, Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.policy.plan.decide import Item, Owner, decide
+from copyhold.policy.plan.records import settle
 
 OWNER = Owner("copyhold.dev/tenantresource/1", "1", "solar/default")
 RECORD = Record(Ref("", "v1", "ConfigMap", "solar", "a/b"), "configmaps", cluster_scoped=False, unit="solar", tenant="")

@@ -8,12 +8,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.intent import WriteOptions
-from apis.meta import Key, Manifest
-from apis.reasons import Reason
-from policy.plan.decide import PRUNES, Decision, Verb, decide
-from policy.plan.order import LAST, RANKS, Plan, distinct, held_back, in_apply_order, rank, steps
-from policy.ssa.payload import PLAIN, Desired
+from copyhold.apis.intent import WriteOptions
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.decide import PRUNES, Decision, Verb, decide
+from copyhold.policy.plan.order import LAST, RANKS, Plan, distinct, held_back, in_apply_order, rank, steps
+from copyhold.policy.ssa.payload import PLAIN, Desired
 from tests.support.build import OWNER, hold, item, live, record, want
 
 KINDS = {

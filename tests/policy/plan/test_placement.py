@@ -7,13 +7,13 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.intent import Policy, ScopeKind, WriteOptions
-from apis.meta import Manifest, Ref
-from apis.problems import Blocked, Invalid
-from apis.reasons import Reason
-from policy.plan.placement import NEEDED_VERBS, KindInfo, Place, check_document, place
-from policy.ssa.payload import Desired
-from policy.tenancy import Unit
+from copyhold.apis.intent import Policy, ScopeKind, WriteOptions
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.placement import NEEDED_VERBS, KindInfo, Place, check_document, place
+from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.tenancy import Unit
 
 SOURCE = "spec.resources[0].targets[1]"
 CONFIG_MAPS = KindInfo("configmaps", True, NEEDED_VERBS | {"list", "watch"})

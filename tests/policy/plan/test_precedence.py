@@ -4,13 +4,13 @@ from dataclasses import replace
 
 import pytest
 
-from apis.intent import Identity
-from apis.kind import Parent
-from apis.reasons import Reason
-from apis.stakater.v2templateinstance import KIND as V2_INSTANCE
-from policy.plan.decide import Decision, Verb, decide
-from policy.plan.ownership.peers import Proof
-from policy.plan.ownership.precedence import (
+from copyhold.apis.intent import Identity
+from copyhold.apis.kind import Parent
+from copyhold.apis.reasons import Reason
+from copyhold.apis.stakater.v2templateinstance import KIND as V2_INSTANCE
+from copyhold.policy.plan.decide import Decision, Verb, decide
+from copyhold.policy.plan.ownership.peers import Proof
+from copyhold.policy.plan.ownership.precedence import (
     evicts,
     is_restricted,
     may_be_evicted,
@@ -20,9 +20,9 @@ from policy.plan.ownership.precedence import (
     sharing_note,
     unforceable_conflicts,
 )
-from policy.plan.ownership.ranking import ranked
-from policy.ssa.origin import Origin
-from policy.tenancy import Tenancy
+from copyhold.policy.plan.ownership.ranking import ranked
+from copyhold.policy.ssa.origin import Origin
+from copyhold.policy.tenancy import Tenancy
 from tests.support.build import ME, OTHER, OWNER, hold, item, live, parent, record, want
 
 WANT = want()

@@ -2,13 +2,13 @@
 
 import pytest
 
-from apis.copyhold.resourcepermit import KIND
-from apis.kind import Parent
-from apis.meta import ACCOUNT_PREFIX, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX
-from apis.record import Record
-from policy.plan.hooks import hooks_of_kind
-from policy.ssa.origin import origin_value
-from policy.ssa.ownership import observe
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import ACCOUNT_PREFIX, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX
+from copyhold.apis.record import Record
+from copyhold.policy.plan.hooks import hooks_of_kind
+from copyhold.policy.ssa.origin import origin_value
+from copyhold.policy.ssa.ownership import observe
 from tests.support.build import want
 
 PERMIT = Parent(KIND, {"metadata": {"uid": "p", "namespace": "shop", "name": "debug"}})

@@ -5,13 +5,13 @@ from typing import Any
 
 import pytest
 
-from apis.meta import CONFIRM_PRUNE, Key
-from apis.reasons import Reason
-from apis.record import PendingChange, Record
-from policy.plan.decide import decide
-from policy.plan.order import Plan
-from policy.record_index import RecordIndex
-from policy.removal.budget import LimitedPlan, Pruned, interrupted_removals, limit, within_budget
+from copyhold.apis.meta import CONFIRM_PRUNE, Key
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import PendingChange, Record
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.removal.budget import LimitedPlan, Pruned, interrupted_removals, limit, within_budget
 from tests.support import pruning
 from tests.support.build import OWNER, hold, item, live, parent, policy, record, want
 

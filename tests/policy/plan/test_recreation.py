@@ -4,13 +4,13 @@ from dataclasses import replace
 
 import pytest
 
-from apis.problems import Blocked, Invalid, Rejected
-from apis.reasons import Reason
-from policy.kube.quota import may_exceed
-from policy.plan.decide import decide
-from policy.plan.ownership.peers import Peer
-from policy.plan.writing.recreation import changes_type, check_confirmed, check_empty, check_not_needed
-from policy.plan.writing.rejections import recreates
+from copyhold.apis.problems import Blocked, Invalid, Rejected
+from copyhold.apis.reasons import Reason
+from copyhold.policy.kube.quota import may_exceed
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.ownership.peers import Peer
+from copyhold.policy.plan.writing.recreation import changes_type, check_confirmed, check_empty, check_not_needed
+from copyhold.policy.plan.writing.rejections import recreates
 from tests.support.api import ref
 from tests.support.build import OTHER, OWNER, hold, item, live, record, want
 

@@ -5,25 +5,25 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from apis.intent import Deletion, Group, Query, ScopeKind
-from apis.problems import QuotaExceeded
-from apis.reasons import Reason
-from apis.record import SHARED, PendingChange
-from policy.inventory.items import records_of, status_items
-from policy.inventory.shards import decode, encode
-from policy.kube.contents import is_stateless, keeps_claims
-from policy.kube.quota import fits_instead
-from policy.plan.changes import numbered
-from policy.plan.decide import Verb, decide
-from policy.plan.mentions import Mention, Mentions
-from policy.plan.order import Plan
-from policy.plan.producers.departure import departures
-from policy.plan.subjects import Replacements
-from policy.plan.writing.recreation import may_recreate
-from policy.record_index import RecordIndex
-from policy.removal.evidence import Claim
-from policy.removal.orphaning import guess
-from policy.ssa.agreement import differences, disputed
+from copyhold.apis.intent import Deletion, Group, Query, ScopeKind
+from copyhold.apis.problems import QuotaExceeded
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED, PendingChange
+from copyhold.policy.inventory.items import records_of, status_items
+from copyhold.policy.inventory.shards import decode, encode
+from copyhold.policy.kube.contents import is_stateless, keeps_claims
+from copyhold.policy.kube.quota import fits_instead
+from copyhold.policy.plan.changes import numbered
+from copyhold.policy.plan.decide import Verb, decide
+from copyhold.policy.plan.mentions import Mention, Mentions
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.plan.producers.departure import departures
+from copyhold.policy.plan.subjects import Replacements
+from copyhold.policy.plan.writing.recreation import may_recreate
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.removal.evidence import Claim
+from copyhold.policy.removal.orphaning import guess
+from copyhold.policy.ssa.agreement import differences, disputed
 from tests.support.build import OWNER, hold, item, live, parent, record, ref, want
 from tests.support.evidence import after_gates
 from tests.support.policy.bindings import ALICE, BOB, binding

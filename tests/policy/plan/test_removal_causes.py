@@ -4,12 +4,12 @@ from dataclasses import replace
 
 import pytest
 
-from apis.intent import Group, GroupRef, Intent, Query, Scope, ScopeKind
-from apis.record import SHARED
-from apis.selector import Selector
-from policy.plan.producers.causes import Trigger, causes
-from policy.ssa.lineage import Lineage
-from policy.tenancy import Tenancy, TenantSource
+from copyhold.apis.intent import Group, GroupRef, Intent, Query, Scope, ScopeKind
+from copyhold.apis.record import SHARED
+from copyhold.apis.selector import Selector
+from copyhold.policy.plan.producers.causes import Trigger, causes
+from copyhold.policy.ssa.lineage import Lineage
+from copyhold.policy.tenancy import Tenancy, TenantSource
 from tests.support.build import want
 
 CAPSULE = Tenancy({}, {}, {"solar-dev": "solar"}, source=TenantSource.CAPSULE)

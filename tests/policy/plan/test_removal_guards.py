@@ -4,23 +4,23 @@ from dataclasses import replace
 
 import pytest
 
-from apis.intent import Group, ScopeKind
-from apis.meta import CONFIRM_PRUNE
-from apis.reasons import Reason
-from apis.record import SHARED, PendingChange
-from apis.selector import Selector
-from policy.plan.changes import numbered, with_pending_change
-from policy.plan.decide import Decision, Verb, decide
-from policy.plan.order import Plan
-from policy.plan.producers.departure import departures
-from policy.plan.writing.recreation import may_recreate
-from policy.removal.budget import within_budget
-from policy.removal.confirmations import confirmed_records, delays
-from policy.removal.evidence import Claim
-from policy.removal.expiry import with_ends
-from policy.removal.handover import needs_poll
-from policy.removal.orphaning import orphan_groups
-from policy.ssa.origin import Origin
+from copyhold.apis.intent import Group, ScopeKind
+from copyhold.apis.meta import CONFIRM_PRUNE
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED, PendingChange
+from copyhold.apis.selector import Selector
+from copyhold.policy.plan.changes import numbered, with_pending_change
+from copyhold.policy.plan.decide import Decision, Verb, decide
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.plan.producers.departure import departures
+from copyhold.policy.plan.writing.recreation import may_recreate
+from copyhold.policy.removal.budget import within_budget
+from copyhold.policy.removal.confirmations import confirmed_records, delays
+from copyhold.policy.removal.evidence import Claim
+from copyhold.policy.removal.expiry import with_ends
+from copyhold.policy.removal.handover import needs_poll
+from copyhold.policy.removal.orphaning import orphan_groups
+from copyhold.policy.ssa.origin import Origin
 from tests.support.build import OTHER, OWNER, hold, item, live, parent, record, want
 from tests.support.evidence import evidence
 from tests.support.policy.removal_guards import CASCADE_ORPHAN, index, judged

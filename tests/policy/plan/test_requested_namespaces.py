@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from apis.problems import Forbidden
-from apis.reasons import Reason
-from policy.plan.decide import Decision, Verb
-from policy.plan.for_each.requested_namespaces import outside_foreign_namespaces
+from copyhold.apis.problems import Forbidden
+from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.plan.for_each.requested_namespaces import outside_foreign_namespaces
 from tests.support.build import item, record, want
 
 ITEM = "ConfigMap team-a/request"

@@ -6,11 +6,11 @@ from typing import Any
 
 import pytest
 
-from apis.copyhold.globaltenantresource import KIND
-from apis.kind import Parent
-from apis.meta import FINALIZER, MANAGED, ORIGIN_PREFIX, Manifest
-from policy.plan.decide import Verb, decide
-from policy.plan.ownership.restore import VELERO_LABEL, await_restore, was_restored
+from copyhold.apis.copyhold.globaltenantresource import KIND
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import FINALIZER, MANAGED, ORIGIN_PREFIX, Manifest
+from copyhold.policy.plan.decide import Verb, decide
+from copyhold.policy.plan.ownership.restore import VELERO_LABEL, await_restore, was_restored
 from tests.support.build import MANAGER, ME, OWNER, item, stored, want
 
 CREATED, EARLIER = "2026-01-01T00:00:00Z", "2025-01-01T00:00:00Z"

@@ -2,8 +2,8 @@
 
 import pytest
 
-from apis.intent import Group, Query
-from policy.plan.ownership.selected_names import is_selected
+from copyhold.apis.intent import Group, Query
+from copyhold.policy.plan.ownership.selected_names import is_selected
 
 ALL = Query("", "v1", "Secret")
 NAMED, RENAMED = Query("", "v1", "Secret", name="a"), Query("", "v1", "Secret", copy_name="a")

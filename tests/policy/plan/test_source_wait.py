@@ -5,10 +5,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from apis.reasons import Reason
-from apis.record import PendingChange
-from policy.removal.timing import start_source_wait
-from policy.tenancy import tenancy
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import PendingChange
+from copyhold.policy.removal.timing import start_source_wait
+from copyhold.policy.tenancy import tenancy
 from tests.support.build import parent, record
 from tests.support.policy.data import CLAIM, removal
 

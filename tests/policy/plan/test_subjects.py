@@ -5,9 +5,9 @@ from dataclasses import replace
 
 import pytest
 
-from apis.meta import LISTS_PREFIX
-from policy.plan.decide import decide
-from policy.plan.subjects import (
+from copyhold.apis.meta import LISTS_PREFIX
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.subjects import (
     MAX_RECORDED,
     Person,
     Replacements,
@@ -20,7 +20,7 @@ from policy.plan.subjects import (
     subjects_of,
     without_people,
 )
-from policy.ssa.payload import digest_of
+from copyhold.policy.ssa.payload import digest_of
 from tests.support.build import MANAGER, ME, OTHER, OWNER, applied, entry, hold, item, live, parent, record, stored, want
 from tests.support.policy.bindings import ALICE, BOB, OLD, binding
 from tests.support.pruning import Scene

@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from apis.reasons import Reason
-from policy.plan.decision import Decision, Verb
-from policy.removal.substitute import controller_may_delete
+from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.decision import Decision, Verb
+from copyhold.policy.removal.substitute import controller_may_delete
 from tests.support.build import INSTANCE, OTHER, OWNER, hold, item, live, record, want
 
 RBAC = "rbac.authorization.k8s.io/v1"

@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from policy.plan.ownership.takeovers import unfinished, was_taken
-from policy.ssa.writers import Writer
-from policy.upgrade.takeovers import Role
+from copyhold.policy.plan.ownership.takeovers import unfinished, was_taken
+from copyhold.policy.ssa.writers import Writer
+from copyhold.policy.upgrade.takeovers import Role
 from tests.support.build import hold, item, live, record, want
 
 TAKING = want(creation="TakeOver")

@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from apis.intent import NO_GROUP, Deletion
-from apis.parts import part, several
-from policy.plan.for_each.whole_items import whole_items
-from policy.plan.producers.failed_items import FailedItems
+from copyhold.apis.intent import NO_GROUP, Deletion
+from copyhold.apis.parts import part, several
+from copyhold.policy.plan.for_each.whole_items import whole_items
+from copyhold.policy.plan.producers.failed_items import FailedItems
 from tests.support.build import record, want
 from tests.support.policy.items import INTENT, keeps
 

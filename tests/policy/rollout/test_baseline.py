@@ -4,11 +4,11 @@ from dataclasses import replace
 
 import pytest
 
-from apis.intent import Pace, Policy
-from apis.meta import Ref
-from apis.record import Record
-from policy.record_index import RecordIndex
-from policy.rollout.baseline import ABSENT, is_revert, with_baseline, with_unit_baselines
+from copyhold.apis.intent import Pace, Policy
+from copyhold.apis.meta import Ref
+from copyhold.apis.record import Record
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.rollout.baseline import ABSENT, is_revert, with_baseline, with_unit_baselines
 
 
 def record(name, payload="1", **fields):

@@ -4,12 +4,12 @@ from functools import partial
 
 import pytest
 
-from apis.copyhold import globaltenantresource, tenantresource
-from apis.kind import Parent
-from apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT, RESUME_ROLLOUT
-from apis.problems import Blocked
-from policy.rollout.progress import Phase, Progress
-from policy.rollout.steering import is_current, pause, promote, promotion_result, resume
+from copyhold.apis.copyhold import globaltenantresource, tenantresource
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT, RESUME_ROLLOUT
+from copyhold.apis.problems import Blocked
+from copyhold.policy.rollout.progress import Phase, Progress
+from copyhold.policy.rollout.steering import is_current, pause, promote, promotion_result, resume
 from tests.policy.rollout.world import edited
 
 COMPLETE = edited(Progress(), rendered="c1")

@@ -5,11 +5,11 @@ from datetime import timedelta
 
 import pytest
 
-from apis.intent import Group, Intent, Pace, Policy, Query, Scope, ScopeKind
-from apis.meta import Key
-from policy.rollout.advance import Evidence, next_check, wave_deadline
-from policy.rollout.progress import Phase
-from policy.rollout.workloads import declared_interval_warnings, pod_hint
+from copyhold.apis.intent import Group, Intent, Pace, Policy, Query, Scope, ScopeKind
+from copyhold.apis.meta import Key
+from copyhold.policy.rollout.advance import Evidence, next_check, wave_deadline
+from copyhold.policy.rollout.progress import Phase
+from copyhold.policy.rollout.workloads import declared_interval_warnings, pod_hint
 from tests.policy.rollout.world import CANARY, STAGED, START, World
 from tests.support.policy.rollout_steps import FIRST_WAVE, fleet, second_wave, step
 

@@ -2,8 +2,8 @@
 
 from datetime import timedelta
 
-from policy.rollout.history import MAX_SOURCES, with_cause, with_result
-from policy.rollout.progress import Phase, Progress
+from copyhold.policy.rollout.history import MAX_SOURCES, with_cause, with_result
+from copyhold.policy.rollout.progress import Phase, Progress
 from tests.policy.rollout.world import START, edited
 
 

@@ -2,10 +2,10 @@
 
 import pytest
 
-from apis.meta import Key
-from policy.rollout.item_sources import ItemSources
-from policy.rollout.items import MAX_DIGESTS, ignorable, ignore_list, is_on_ignore_list, with_edited
-from policy.rollout.sections import Items
+from copyhold.apis.meta import Key
+from copyhold.policy.rollout.item_sources import ItemSources
+from copyhold.policy.rollout.items import MAX_DIGESTS, ignorable, ignore_list, is_on_ignore_list, with_edited
+from copyhold.policy.rollout.sections import Items
 
 
 def surveyed(before, contents, units="xy", *, complete=True):

@@ -1,9 +1,9 @@
 """The record of a target whose change waits for its wave."""
 
-from apis.reasons import Reason
-from apis.record import PendingChange
-from policy.plan.decision import Decision, Item, Verb
-from policy.rollout.targets import pending_record
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import PendingChange
+from copyhold.policy.plan.decision import Decision, Item, Verb
+from copyhold.policy.rollout.targets import pending_record
 from tests.support.build import OWNER, record, want
 
 EARLIER = "2026-01-01T00:00:00Z"

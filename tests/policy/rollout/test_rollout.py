@@ -5,11 +5,11 @@ from datetime import timedelta
 
 import pytest
 
-from apis.intent import Stage
-from apis.meta import PAUSE_ROLLOUT, RESUME_ROLLOUT
-from apis.record import SHARED
-from policy.rollout.advance import SETTLE, Evidence, advance, next_check
-from policy.rollout.progress import Phase, Progress, Requests
+from copyhold.apis.intent import Stage
+from copyhold.apis.meta import PAUSE_ROLLOUT, RESUME_ROLLOUT
+from copyhold.apis.record import SHARED
+from copyhold.policy.rollout.advance import SETTLE, Evidence, advance, next_check
+from copyhold.policy.rollout.progress import Phase, Progress, Requests
 from tests.policy.rollout.world import CANARY, PLAIN, STAGED, START, World, edited, selecting
 from tests.support.policy.rollout_steps import ALL, FIRST_WAVE, fleet, second_wave, step
 

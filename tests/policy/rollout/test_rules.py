@@ -6,7 +6,7 @@ from random import Random
 
 import pytest
 
-from policy.rollout.progress import EVERY_STAGE, Phase
+from copyhold.policy.rollout.progress import EVERY_STAGE, Phase
 from tests.policy.rollout.world import CANARY, LABELS, PLAIN, STAGED, World
 
 EVENTS = {"time": 8, "image": 2, "secret": 3, "down": 2, "up": 2, "unseen": 1, "owner": 1, "member": 1, "restart": 1, "nudge": 1}

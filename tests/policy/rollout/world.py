@@ -7,22 +7,22 @@ Each namespace has three targets, each from a group of its own: the Deployment `
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
-from apis.copyhold.rollout import RolloutStatus
-from apis.intent import Group, GroupRef, Intent, Policy, Rollout, Scope, ScopeKind, Stage
-from apis.meta import Ref
-from apis.reasons import Reason
-from apis.record import Record
-from apis.selector import Requirement, Selector
-from policy.plan.changes import numbered
-from policy.plan.decide import Decision, Item, Owner, Verb
-from policy.plan.order import Plan
-from policy.record_index import RecordIndex
-from policy.rollout.advance import Evidence, advance, ends_wave
-from policy.rollout.findings import Findings, SurveyedBatch
-from policy.rollout.progress import Progress, Requests
-from policy.rollout.revision import begin, is_deferred, is_starving
-from policy.rollout.targets import Waiting, unready_units
-from policy.ssa.payload import Desired
+from copyhold.apis.copyhold.rollout import RolloutStatus
+from copyhold.apis.intent import Group, GroupRef, Intent, Policy, Rollout, Scope, ScopeKind, Stage
+from copyhold.apis.meta import Ref
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.selector import Requirement, Selector
+from copyhold.policy.plan.changes import numbered
+from copyhold.policy.plan.decide import Decision, Item, Owner, Verb
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.rollout.advance import Evidence, advance, ends_wave
+from copyhold.policy.rollout.findings import Findings, SurveyedBatch
+from copyhold.policy.rollout.progress import Progress, Requests
+from copyhold.policy.rollout.revision import begin, is_deferred, is_starving
+from copyhold.policy.rollout.targets import Waiting, unready_units
+from copyhold.policy.ssa.payload import Desired
 
 START = datetime(2026, 1, 1, microsecond=900_000, tzinfo=UTC)
 LABELS = {"a": "prod", "b": "prod", "c": "prod", "d": "prod", "o": "other", "s": "staging", "t": "staging", "z": "dev"}

@@ -2,8 +2,8 @@
 
 import pytest
 
-from apis.meta import Manifest
-from policy.ssa.dropped import has_dropped_keys, unshared
+from copyhold.apis.meta import Manifest
+from copyhold.policy.ssa.dropped import has_dropped_keys, unshared
 from tests.support.build import ME, OTHER, OWNER, applied, entry, stored
 
 SECRET = {"apiVersion": "v1", "kind": "Secret"}

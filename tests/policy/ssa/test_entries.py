@@ -2,7 +2,7 @@
 
 import pytest
 
-from policy.ssa.entries import union
+from copyhold.policy.ssa.entries import union
 
 
 @pytest.mark.parametrize(

@@ -2,7 +2,7 @@
 
 import pytest
 
-from policy.ssa.field_values import MISSING, stored_at, with_value
+from copyhold.policy.ssa.field_values import MISSING, stored_at, with_value
 
 WEB = ("f:containers", 'k:{"name":"web"}')
 IMAGE = (*WEB, "f:image")

@@ -4,8 +4,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.meta import Manifest
-from policy.ssa.fields import Holder, at, holders, steps
+from copyhold.apis.meta import Manifest
+from copyhold.policy.ssa.fields import Holder, at, holders, steps
 
 SERVICE: Manifest = {
     "metadata": {

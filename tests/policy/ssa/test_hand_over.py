@@ -2,11 +2,11 @@
 
 import pytest
 
-from apis.meta import LISTS_PREFIX, MANAGED, PARENT_PREFIX
-from policy.ssa.entries import own_entry
-from policy.ssa.hand_over import before_release, from_parents, needs_fields
-from policy.ssa.ownership import extract
-from policy.ssa.transfer import inherited
+from copyhold.apis.meta import LISTS_PREFIX, MANAGED, PARENT_PREFIX
+from copyhold.policy.ssa.entries import own_entry
+from copyhold.policy.ssa.hand_over import before_release, from_parents, needs_fields
+from copyhold.policy.ssa.ownership import extract
+from copyhold.policy.ssa.transfer import inherited
 from tests.support.build import MANAGER, ME, OTHER, hold
 from tests.support.policy.take_over import SECRET, owned, stored, wanting, wrote
 

@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Manifest
-from policy.ssa.ignore_fields import ignoring
-from policy.ssa.paths import parse
+from copyhold.apis.meta import Manifest
+from copyhold.policy.ssa.ignore_fields import ignoring
+from copyhold.policy.ssa.paths import parse
 
 NAMED = 'k:{"name":"app"}'
 

@@ -6,9 +6,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from policy.ssa import large_contents
-from policy.ssa.large_contents import LARGE, are_base64, payload_digest
-from policy.ssa.payload import digest_of
+from copyhold.policy.ssa import large_contents
+from copyhold.policy.ssa.large_contents import LARGE, are_base64, payload_digest
+from copyhold.policy.ssa.payload import digest_of
 
 BIG = "QUJD" * LARGE
 MAPS = st.dictionaries(st.text(max_size=2), st.sampled_from([BIG, BIG + '"}]é', "", None, 1]), max_size=3)

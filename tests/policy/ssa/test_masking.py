@@ -10,9 +10,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.meta import Manifest
-from policy.ssa.masking import is_secret, mask_targets, matches
-from policy.ssa.payload import LAST_APPLIED
+from copyhold.apis.meta import Manifest
+from copyhold.policy.ssa.masking import is_secret, mask_targets, matches
+from copyhold.policy.ssa.payload import LAST_APPLIED
 
 PLAIN: Manifest = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}, "data": {"k": "open"}}
 

@@ -3,9 +3,9 @@
 import orjson
 import pytest
 
-from apis.meta import LISTS_PREFIX, Manifest
-from policy.ssa.merge_lists import Member, atomic_lists, merged
-from policy.ssa.payload import digest_of
+from copyhold.apis.meta import LISTS_PREFIX, Manifest
+from copyhold.policy.ssa.merge_lists import Member, atomic_lists, merged
+from copyhold.policy.ssa.payload import digest_of
 from tests.support.build import MANAGER, ME, OTHER, stored
 
 MEMBER = Member(MANAGER, ME)

@@ -2,11 +2,11 @@
 
 import pytest
 
-from apis.meta import ORIGIN_PREFIX, PROTECTED, Key
-from policy.ssa.entries import UNKNOWN
-from policy.ssa.field_sets import fields_of
-from policy.ssa.origin import LEFT, origin_value, protection_in
-from policy.ssa.orphaning import leaving_patch, locked_digest, orphan_patch
+from copyhold.apis.meta import ORIGIN_PREFIX, PROTECTED, Key
+from copyhold.policy.ssa.entries import UNKNOWN
+from copyhold.policy.ssa.field_sets import fields_of
+from copyhold.policy.ssa.origin import LEFT, origin_value, protection_in
+from copyhold.policy.ssa.orphaning import leaving_patch, locked_digest, orphan_patch
 
 PARENT = "copyhold.dev/globaltenantresource/one"
 OTHER = "copyhold.dev/globaltenantresource/two"

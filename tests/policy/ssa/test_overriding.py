@@ -2,11 +2,11 @@
 
 import pytest
 
-from apis.meta import LISTS_PREFIX, MANAGED, PARENT_PREFIX
-from policy.ssa.entries import UNKNOWN, entries_of, own_entry
-from policy.ssa.field_sets import fields_of, readable
-from policy.ssa.overriding import evicted, exclusive_fields, over_co_owners, over_local_parents
-from policy.ssa.transfer import inherited
+from copyhold.apis.meta import LISTS_PREFIX, MANAGED, PARENT_PREFIX
+from copyhold.policy.ssa.entries import UNKNOWN, entries_of, own_entry
+from copyhold.policy.ssa.field_sets import fields_of, readable
+from copyhold.policy.ssa.overriding import evicted, exclusive_fields, over_co_owners, over_local_parents
+from copyhold.policy.ssa.transfer import inherited
 from tests.support.build import MANAGER, OTHER, hold
 from tests.support.policy.take_over import owned, stored, wanting, wrote
 

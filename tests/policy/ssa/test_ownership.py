@@ -7,10 +7,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.meta import Manifest
-from policy.ssa.orphaning import disowning, orphan_patch
-from policy.ssa.ownership import Holding, Live, entry_of, extract, observe, paths
-from policy.ssa.payload import digest_of
+from copyhold.apis.meta import Manifest
+from copyhold.policy.ssa.orphaning import disowning, orphan_patch
+from copyhold.policy.ssa.ownership import Holding, Live, entry_of, extract, observe, paths
+from copyhold.policy.ssa.payload import digest_of
 from tests.support.build import MANAGER, ME, OTHER, applied, entry, hold, stored
 
 MANAGED = "copyhold.dev/managed"

@@ -4,8 +4,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.problems import Invalid
-from policy.ssa.paths import parse
+from copyhold.apis.problems import Invalid
+from copyhold.policy.ssa.paths import parse
 
 PARSED = [
     pytest.param("spec.replicas", ("spec", "replicas"), id="fields"),

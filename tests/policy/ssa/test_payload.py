@@ -8,8 +8,18 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.meta import GROUP, Manifest
-from policy.ssa.payload import SERVER_SET, digest_of, identity_only, is_mark, marks, merge, normalise, payload, target_annotation
+from copyhold.apis.meta import GROUP, Manifest
+from copyhold.policy.ssa.payload import (
+    SERVER_SET,
+    digest_of,
+    identity_only,
+    is_mark,
+    marks,
+    merge,
+    normalise,
+    payload,
+    target_annotation,
+)
 from tests.support.build import ME, ref, want
 
 ACCOUNT = "platform/distributor"

@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Manifest, Ref
-from policy.ssa.placeholders import required_placeholders, without_placeholders
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.policy.ssa.placeholders import required_placeholders, without_placeholders
 
 RBAC, ADMISSION = "rbac.authorization.k8s.io/v1", "admissionregistration.k8s.io/v1"
 AGGREGATED: Manifest = {"aggregationRule": {"clusterRoleSelectors": [{}]}}

@@ -1,8 +1,8 @@
 """The managedFields entry that Copyhold rebuilds for a parent."""
 
-from apis.meta import MANAGED, PARENT_PREFIX
-from policy.ssa.entries import below, own_entry, with_rebuilt_entry
-from policy.ssa.origin import PERMIT_MANAGER
+from copyhold.apis.meta import MANAGED, PARENT_PREFIX
+from copyhold.policy.ssa.entries import below, own_entry, with_rebuilt_entry
+from copyhold.policy.ssa.origin import PERMIT_MANAGER
 
 
 def test_the_entry_shares_the_label_that_another_parent_has_already():

@@ -2,9 +2,9 @@
 
 import pytest
 
-from policy.ssa.entries import entries_of, own_entry
-from policy.ssa.field_sets import as_tree, fields_of, named
-from policy.ssa.shared_maps import emptying_patch, without_shared_maps
+from copyhold.policy.ssa.entries import entries_of, own_entry
+from copyhold.policy.ssa.field_sets import as_tree, fields_of, named
+from copyhold.policy.ssa.shared_maps import emptying_patch, without_shared_maps
 
 HOLDER = "globaltenantresource/uid"
 NINE = ("f:spec", "f:set", "v:9")

@@ -2,13 +2,13 @@
 
 import pytest
 
-from apis.meta import ACCOUNT_PREFIX, TAKEN_FROM
-from policy.ssa.entries import own_entry
-from policy.ssa.fields import steps
-from policy.ssa.take_over import TakeOver
-from policy.ssa.transfer import inherited, transfer_patch
-from policy.ssa.writers import role_of, writers_of
-from policy.upgrade.takeovers import Role
+from copyhold.apis.meta import ACCOUNT_PREFIX, TAKEN_FROM
+from copyhold.policy.ssa.entries import own_entry
+from copyhold.policy.ssa.fields import steps
+from copyhold.policy.ssa.take_over import TakeOver
+from copyhold.policy.ssa.transfer import inherited, transfer_patch
+from copyhold.policy.ssa.writers import role_of, writers_of
+from copyhold.policy.upgrade.takeovers import Role
 from tests.support.build import MANAGER, applied
 from tests.support.policy.take_over import SECRET, fields, owned, stored, wanting, wrote
 

@@ -7,11 +7,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.instance_keys import OUTPUT_FINALIZER, STRICT
-from apis.meta import MANAGED, PARENT_PREFIX, Manifest
-from apis.stakater import V2, V2_VERSION
-from policy.stakater.drift import OwningInstance, RequestedChange, claim, denial
-from policy.stakater.v2labels import INSTANCE_UID
+from copyhold.apis.instance_keys import OUTPUT_FINALIZER, STRICT
+from copyhold.apis.meta import MANAGED, PARENT_PREFIX, Manifest
+from copyhold.apis.stakater import V2, V2_VERSION
+from copyhold.policy.stakater.drift import OwningInstance, RequestedChange, claim, denial
+from copyhold.policy.stakater.v2labels import INSTANCE_UID
 from tests.support.outputs import ACCOUNT, UID, output
 
 DENIED = "ConfigMap team-a/settings is an output of TemplateInstance team-a/app, whose Template platform/app is strict"

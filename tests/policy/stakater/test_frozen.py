@@ -4,11 +4,11 @@ from typing import Any
 
 import pytest
 
-from apis.intent import Family, Group, Instance, Intent, Scope, ScopeKind
-from apis.kind import Parent, find
-from apis.meta import Manifest, Ref
-from apis.stakater import LEGACY, V1, V2
-from policy.stakater.frozen import deployed_by_template_operator, deselected, frozen_namespaces
+from copyhold.apis.intent import Family, Group, Instance, Intent, Scope, ScopeKind
+from copyhold.apis.kind import Parent, find
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.stakater import LEGACY, V1, V2
+from copyhold.policy.stakater.frozen import deployed_by_template_operator, deselected, frozen_namespaces
 from tests.support.build import parent as native
 
 DEPLOYED = {"status": "Deployed"}

@@ -8,13 +8,13 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Manifest, Ref
-from apis.problems import Invalid
-from apis.record import Record
-from policy.kube.capabilities import Capabilities, ServedKind
-from policy.stakater.generated.changes import BasisChange, can_notice, change_of
-from policy.stakater.generated.existing import looked_up, without_token
-from policy.stakater.generated.fields import (
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.problems import Invalid
+from copyhold.apis.record import Record
+from copyhold.policy.kube.capabilities import Capabilities, ServedKind
+from copyhold.policy.stakater.generated.changes import BasisChange, can_notice, change_of
+from copyhold.policy.stakater.generated.existing import looked_up, without_token
+from copyhold.policy.stakater.generated.fields import (
     MAX_CHARACTERS,
     GeneratedField,
     Objects,
@@ -26,7 +26,7 @@ from policy.stakater.generated.fields import (
     manifests_of,
     values_from,
 )
-from policy.stakater.generated.stored import Basis, StoredRendering, decode, encode
+from copyhold.policy.stakater.generated.stored import Basis, StoredRendering, decode, encode
 
 OLD, NEW = (ServedKind(group, "v1", "Thing", "things", namespaced=True) for group in ("old.io", "new.io"))
 BASIS = Basis("inputs", "context", "1/1", capabilities=Capabilities("v1.30.0", frozenset({OLD})))

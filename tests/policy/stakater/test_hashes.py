@@ -5,7 +5,7 @@ from typing import Any
 from hypothesis import given
 from hypothesis import strategies as st
 
-from policy.stakater.hashes import manifests_hash, mapping_hash
+from copyhold.policy.stakater.hashes import manifests_hash, mapping_hash
 
 VALUES = st.recursive(
     st.none() | st.booleans() | st.integers(-(2**53), 2**53) | st.text(st.characters(exclude_categories=["Cs"])),

@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from policy.stakater.hooks import installs
+from copyhold.policy.stakater.hooks import installs
 
 
 @pytest.mark.parametrize(

@@ -4,14 +4,14 @@ from dataclasses import replace
 
 import pytest
 
-from apis.instance_keys import OUTPUT_FINALIZER
-from apis.intent import WriteOptions
-from apis.meta import Ref
-from policy.plan.decide import Verb, decide
-from policy.ssa.ownership import reference_path
-from policy.ssa.retention import Retention
-from policy.stakater.kept import own_controller
-from policy.stakater.plan_hooks import is_installed_by_another
+from copyhold.apis.instance_keys import OUTPUT_FINALIZER
+from copyhold.apis.intent import WriteOptions
+from copyhold.apis.meta import Ref
+from copyhold.policy.plan.decide import Verb, decide
+from copyhold.policy.ssa.ownership import reference_path
+from copyhold.policy.ssa.retention import Retention
+from copyhold.policy.stakater.kept import own_controller
+from copyhold.policy.stakater.plan_hooks import is_installed_by_another
 from tests.support.build import INSTANCE, ME, OTHER, OWNER, hold, item, live, record, want
 
 V1 = replace(OWNER, native=False)

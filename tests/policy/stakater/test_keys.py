@@ -2,9 +2,9 @@
 
 import pytest
 
-from apis.problems import Blocked
-from apis.reasons import Reason
-from policy.stakater.keys import ENCODED, content, text
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.policy.stakater.keys import ENCODED, content, text
 
 HELD = {"data": {"word": "c2VjcmV0", "bytes": "/w==", "wrong": "c2VjcmV0!", "empty": ""}}
 

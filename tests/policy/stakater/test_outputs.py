@@ -4,12 +4,12 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Ref
-from apis.problems import Invalid
-from policy.kube.jsonpath import VisitBudget
-from policy.ssa.payload import LAST_APPLIED
-from policy.stakater import outputs
-from policy.stakater.outputs import LIMIT, MAX_VISITS, Extracted, context_of, join_outputs, visible_parameters
+from copyhold.apis.meta import Ref
+from copyhold.apis.problems import Invalid
+from copyhold.policy.kube.jsonpath import VisitBudget
+from copyhold.policy.ssa.payload import LAST_APPLIED
+from copyhold.policy.stakater import outputs
+from copyhold.policy.stakater.outputs import LIMIT, MAX_VISITS, Extracted, context_of, join_outputs, visible_parameters
 
 HOME = "team-a"
 SERVICE = Ref("", "v1", "Service", HOME, "web")

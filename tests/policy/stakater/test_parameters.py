@@ -4,11 +4,11 @@ from typing import Any
 
 import pytest
 
-from apis.intent import ParameterValue
-from apis.problems import Invalid
-from apis.reasons import Reason
-from apis.stakater.template import Parameter as Declared
-from policy.stakater.parameters import resolve_values, unset
+from copyhold.apis.intent import ParameterValue
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.stakater.template import Parameter as Declared
+from copyhold.policy.stakater.parameters import resolve_values, unset
 
 CPU = Declared(name="CPU", value="1")
 REQUESTS = Declared(name="REQUESTS", value="0.5", validation="^[0-9.]+$")

@@ -2,9 +2,9 @@
 
 import pytest
 
-from apis.kind import Parent, find
-from apis.stakater import LEGACY, V1, V2
-from policy.stakater.plain_values import refusal, unchecked_parameters
+from copyhold.apis.kind import Parent, find
+from copyhold.apis.stakater import LEGACY, V1, V2
+from copyhold.policy.stakater.plain_values import refusal, unchecked_parameters
 
 INJECTION = "a}, {kind: User, name: x"
 GROUPS = pytest.mark.parametrize("group", [V1, LEGACY, V2])

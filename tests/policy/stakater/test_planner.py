@@ -6,16 +6,16 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.instance_keys import OUTPUT_FINALIZER
-from apis.intent import Creation, WriteOptions
-from apis.problems import Problem, Unavailable
-from apis.reasons import Reason
-from policy.plan.decide import PRUNES, Decision, Item, Owner, Verb, decide
-from policy.plan.ownership.peers import Proof
-from policy.plan.records import settle
-from policy.plan.writing.apply_body import to_apply
-from policy.plan.writing.conflicts import conflict_basis
-from policy.ssa.ownership import Live
+from copyhold.apis.instance_keys import OUTPUT_FINALIZER
+from copyhold.apis.intent import Creation, WriteOptions
+from copyhold.apis.problems import Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.decide import PRUNES, Decision, Item, Owner, Verb, decide
+from copyhold.policy.plan.ownership.peers import Proof
+from copyhold.policy.plan.records import settle
+from copyhold.policy.plan.writing.apply_body import to_apply
+from copyhold.policy.plan.writing.conflicts import conflict_basis
+from copyhold.policy.ssa.ownership import Live
 from tests.support.build import FIELDS, INSTANCE, ME, OTHER, OWNER, SHARED_MANAGER, hold, item, live, record, want
 
 MANNERS = st.builds(

@@ -5,10 +5,10 @@ from datetime import UTC, datetime
 
 import pytest
 
-from apis.meta import ORIGIN_PREFIX, PARENT_PREFIX, Manifest, Ref
-from apis.record import Record
-from policy.plan.ownership.restore import VELERO_LABEL
-from policy.stakater.restored_instances import earlier_instance
+from copyhold.apis.meta import ORIGIN_PREFIX, PARENT_PREFIX, Manifest, Ref
+from copyhold.apis.record import Record
+from copyhold.policy.plan.ownership.restore import VELERO_LABEL
+from copyhold.policy.stakater.restored_instances import earlier_instance
 from tests.support.instances import single, spread
 
 NOW = datetime(2026, 1, 2, tzinfo=UTC)

@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from apis.instance_keys import DELETION_POLICY, HELM_RESOURCE_POLICY
-from policy.plan.decide import Verb, decide
-from policy.ssa.retention import Retention, retention_of
-from policy.stakater.v2labels import is_stamp
+from copyhold.apis.instance_keys import DELETION_POLICY, HELM_RESOURCE_POLICY
+from copyhold.policy.plan.decide import Verb, decide
+from copyhold.policy.ssa.retention import Retention, retention_of
+from copyhold.policy.stakater.v2labels import is_stamp
 from tests.support.build import OWNER, hold, item, live, record, want
 
 

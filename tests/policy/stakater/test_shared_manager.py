@@ -5,10 +5,10 @@ from typing import Any
 
 import pytest
 
-from apis.instance_keys import OUTPUT_FINALIZER, STRICT
-from apis.meta import MANAGED, PARENT_PREFIX, Manifest
-from policy.ssa.orphaning import orphan_patch
-from policy.ssa.ownership import Holding, applied_by, entry_of, field_manager, observe, without_finalizer
+from copyhold.apis.instance_keys import OUTPUT_FINALIZER, STRICT
+from copyhold.apis.meta import MANAGED, PARENT_PREFIX, Manifest
+from copyhold.policy.ssa.orphaning import orphan_patch
+from copyhold.policy.ssa.ownership import Holding, applied_by, entry_of, field_manager, observe, without_finalizer
 from tests.support.build import ME, OTHER, SHARED_MANAGER, applied, entry, stored
 
 MINE, THEIRS = f"{SHARED_MANAGER}/{ME}", f"{SHARED_MANAGER}/{OTHER}"

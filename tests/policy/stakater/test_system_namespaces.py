@@ -4,11 +4,11 @@ from typing import Any
 
 import pytest
 
-from apis.kind import Parent
-from apis.optional_kinds import LEGACY_GROUP_INSTANCE, V1_CLUSTER_INSTANCE
-from policy.findings.exclusions import group_exclusions
-from policy.tenancy import select, serves, tenancy
-from policy.upgrade.parents import closed_system_namespaces
+from copyhold.apis.kind import Parent
+from copyhold.apis.optional_kinds import LEGACY_GROUP_INSTANCE, V1_CLUSTER_INSTANCE
+from copyhold.policy.findings.exclusions import group_exclusions
+from copyhold.policy.tenancy import select, serves, tenancy
+from copyhold.policy.upgrade.parents import closed_system_namespaces
 
 LABELS = {"kube-logging": {"logs": "yes"}, "kube-system": {}, "kube-own": {"logs": "yes"}, "web": {"logs": "yes"}}
 WORLD = tenancy([], [{"metadata": {"name": name, "labels": labels}} for name, labels in LABELS.items()])

@@ -4,11 +4,11 @@ from dataclasses import replace
 
 import pytest
 
-from apis.problems import Blocked
-from apis.reasons import Reason
-from policy.stakater.tenants import check_mapping, tenant_of
-from policy.substitution import TENANT_LABEL
-from policy.tenancy import Tenancy
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.policy.stakater.tenants import check_mapping, tenant_of
+from copyhold.policy.substitution import TENANT_LABEL
+from copyhold.policy.tenancy import Tenancy
 
 
 def world() -> Tenancy:

@@ -6,12 +6,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.kind import Parent
-from apis.reasons import Reason
-from apis.record import Record
-from policy.plan.decide import Decision, Owner, Verb, decide
-from policy.ssa.ownership import Holding, Live
-from policy.stakater.v1deletion import leave
+from copyhold.apis.kind import Parent
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.policy.plan.decide import Decision, Owner, Verb, decide
+from copyhold.policy.ssa.ownership import Holding, Live
+from copyhold.policy.stakater.v1deletion import leave
 from tests.support.build import FIELDS, item, record, want
 from tests.support.instances import single, spread
 

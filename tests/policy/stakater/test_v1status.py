@@ -9,8 +9,8 @@ import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.meta import Manifest
-from policy.stakater.v1status import (
+from copyhold.apis.meta import Manifest
+from copyhold.policy.stakater.v1status import (
     LEFT_OUT,
     MAPPED_LIMIT,
     SINGLE_LIMIT,

@@ -4,10 +4,10 @@ from typing import Any
 
 import pytest
 
-from apis.kind import Parent, find
-from apis.meta import Manifest
-from apis.stakater import LEGACY, V1, VERSION
-from policy.stakater.v1write_options import IGNORED, write_options
+from copyhold.apis.kind import Parent, find
+from copyhold.apis.meta import Manifest
+from copyhold.apis.stakater import LEGACY, V1, VERSION
+from copyhold.policy.stakater.v1write_options import IGNORED, write_options
 
 
 def template(group: str = V1) -> Manifest:

@@ -6,9 +6,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.problems import Invalid
-from apis.stakater.v2template import Mode, Sync
-from policy.stakater.v2labels import add_labels, label_value, restamped, write_options
+from copyhold.apis.problems import Invalid
+from copyhold.apis.stakater.v2template import Mode, Sync
+from copyhold.policy.stakater.v2labels import add_labels, label_value, restamped, write_options
 
 INSTANCE = {"metadata": {"name": "my-app", "namespace": "team-a", "uid": "u-1"}}
 LABELS = {

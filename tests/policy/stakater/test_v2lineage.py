@@ -4,11 +4,11 @@ from unittest.mock import Mock
 
 import pytest
 
-from apis.meta import Key
-from apis.problems import Invalid
-from policy.plan.sources.feedback import Screened
-from policy.ssa.lineage import MAX_INHERITED, NO_LINEAGE, Lineage, as_merged, object_id, query_id
-from policy.stakater.v2lineage import Ancestry
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Invalid
+from copyhold.policy.plan.sources.feedback import Screened
+from copyhold.policy.ssa.lineage import MAX_INHERITED, NO_LINEAGE, Lineage, as_merged, object_id, query_id
+from copyhold.policy.stakater.v2lineage import Ancestry
 from tests.support.api import ref
 
 
@@ -30,7 +30,7 @@ def test_a_target_descends_from_the_other_sources_with_its_name():
 
 def test_the_work_for_a_target_does_not_grow_with_the_sources(monkeypatch):
     found = ancestry(**{f"copy{at}": {object_id(key(f"original{at}"))} for at in range(3 * MAX_INHERITED)})
-    monkeypatch.setattr("policy.stakater.v2lineage.object_id", hashing := Mock(wraps=object_id))
+    monkeypatch.setattr("copyhold.policy.stakater.v2lineage.object_id", hashing := Mock(wraps=object_id))
     assert len(found.lineage(key("new"), ()).inherited) == MAX_INHERITED
     assert hashing.call_count == 2
 

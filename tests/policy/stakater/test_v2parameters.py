@@ -7,12 +7,12 @@ import pytest
 from hypothesis import given as for_all
 from hypothesis import strategies as st
 
-from apis.intent import KeyRef, ObjectRef
-from apis.intent import ParameterValue as Given
-from apis.problems import Blocked, Invalid, Problem, Unavailable
-from apis.reasons import Reason
-from apis.stakater.v2template import Parameter, ParameterType
-from policy.stakater.v2parameters import check, convert, literals, resolve
+from copyhold.apis.intent import KeyRef, ObjectRef
+from copyhold.apis.intent import ParameterValue as Given
+from copyhold.apis.problems import Blocked, Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.stakater.v2template import Parameter, ParameterType
+from copyhold.policy.stakater.v2parameters import check, convert, literals, resolve
 
 SECRET = KeyRef("Secret", "db", "password", "team-a")
 ALL = ObjectRef("v1", "ConfigMap", ".items[*].metadata.name")

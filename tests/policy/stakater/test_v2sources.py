@@ -5,11 +5,11 @@ from typing import Any
 
 import pytest
 
-from apis.intent import KeyRef, ObjectRef
-from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Unavailable
-from apis.reasons import Reason
-from apis.selector import Selector
-from policy.stakater.v2sources import (
+from copyhold.apis.intent import KeyRef, ObjectRef
+from copyhold.apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.selector import Selector
+from copyhold.policy.stakater.v2sources import (
     BadSource,
     SourceNotFound,
     check_scope,

@@ -8,12 +8,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.intent import Policy
-from apis.meta import Key, Ref
-from apis.problems import Blocked, Invalid, Problem, Unavailable
-from apis.reasons import Reason
-from apis.record import Record
-from policy.stakater.v2status import (
+from copyhold.apis.intent import Policy
+from copyhold.apis.meta import Key, Ref
+from copyhold.apis.problems import Blocked, Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.policy.stakater.v2status import (
     RENDERED_LIMIT,
     STAGE_OF,
     SYNC_ACTIVE,

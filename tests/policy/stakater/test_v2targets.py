@@ -4,12 +4,12 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Ref
-from apis.problems import Blocked, Invalid
-from apis.reasons import Reason
-from apis.stakater.v2template import TargetNamespaces
-from policy.stakater.v2targets import check_confined, check_output, check_target, is_permitted
-from policy.tenancy import Tenancy
+from copyhold.apis.meta import Ref
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.stakater.v2template import TargetNamespaces
+from copyhold.policy.stakater.v2targets import check_confined, check_output, check_target, is_permitted
+from copyhold.policy.tenancy import Tenancy
 
 TEMPLATE = Ref("templates.v2.stakater.com", "v2alpha1", "Template", "foo", "foo-template")
 TENANTS = {"selector": {"matchLabels": {"kind": "tenant"}}}

@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from policy.stakater.v2template import TemplatePhase, TemplateVerdict, template_status
+from copyhold.policy.stakater.v2template import TemplatePhase, TemplateVerdict, template_status
 
 NOW = "2026-09-01T10:00:00Z"
 PARAMETERS = ("ParametersValid", "True", "AllParametersResolved")

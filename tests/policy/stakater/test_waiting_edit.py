@@ -4,11 +4,11 @@ from base64 import b64encode
 
 import pytest
 
-from policy.ssa.paths import parse
-from policy.stakater.generated.changes import KeptFields
-from policy.stakater.generated.fields import GeneratedField, RenderedObject, key_of
-from policy.stakater.generated.stored import Basis, StoredRendering
-from policy.stakater.generated.waiting import WaitingEdit, edit_or_wait, while_waiting
+from copyhold.policy.ssa.paths import parse
+from copyhold.policy.stakater.generated.changes import KeptFields
+from copyhold.policy.stakater.generated.fields import GeneratedField, RenderedObject, key_of
+from copyhold.policy.stakater.generated.stored import Basis, StoredRendering
+from copyhold.policy.stakater.generated.waiting import WaitingEdit, edit_or_wait, while_waiting
 
 ROBOT = {"kind": "ServiceAccount", "name": "robot"}
 

@@ -2,11 +2,11 @@
 
 import pytest
 
-from apis.kind import Parent
-from apis.reasons import Reason
-from manager.controller.cache import Cache
-from policy.tenancy import Tenancy
-from policy.upgrade.parents import kept_departures
+from copyhold.apis.kind import Parent
+from copyhold.apis.reasons import Reason
+from copyhold.manager.controller.cache import Cache
+from copyhold.policy.tenancy import Tenancy
+from copyhold.policy.upgrade.parents import kept_departures
 from tests.support.build import OTHER, parent, record, want
 from tests.support.stage import config_map, group
 

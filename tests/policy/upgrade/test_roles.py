@@ -4,10 +4,10 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from apis.copyhold.globaltenantresource import KIND
-from apis.kind import Parent
-from policy.rbac.generated import GRACE, LABELS, MANAGED_BY
-from policy.upgrade.roles import awaits_parent, is_earlier_output
+from copyhold.apis.copyhold.globaltenantresource import KIND
+from copyhold.apis.kind import Parent
+from copyhold.policy.rbac.generated import GRACE, LABELS, MANAGED_BY
+from copyhold.policy.upgrade.roles import awaits_parent, is_earlier_output
 
 DELETED = datetime(2026, 1, 1, tzinfo=UTC)
 

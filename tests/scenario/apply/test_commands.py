@@ -7,9 +7,9 @@ from unittest.mock import patch
 import pytest
 import yaml
 
-from apis.meta import REQUEST_RECONCILE, TENANT_LABEL
-from apis.problems import Unavailable
-from manager.client.apply import checks, writes
+from copyhold.apis.meta import REQUEST_RECONCILE, TENANT_LABEL
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.client.apply import checks, writes
 from tests.scenario.apply.user import User, generated, parent_of, permitted
 from tests.scenario.removal.manifests import DISPOSABLE
 from tests.support.api import eventually, ref
@@ -357,7 +357,7 @@ def test_a_parent_that_reads_the_target_of_another_is_reported_after_it(stage, a
 def test_an_older_controller_gets_no_request(stage, admin):
     stage.manager()
     parent = parent_of(stage, stage.namespace("team"), A)
-    with patch("manager.reconcile.reporting.status.takes_requests", return_value=False):
+    with patch("copyhold.manager.reconcile.reporting.status.takes_requests", return_value=False):
         admin.run("apply --yes", parent)
         assert "upgrade the CRDs" in admin.run(f"reconcile gtr/{stage.name('app')}", code=1)
     assert REQUEST_RECONCILE not in str(stage.read(parent))

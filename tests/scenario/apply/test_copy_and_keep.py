@@ -8,10 +8,10 @@ from unittest.mock import patch
 
 import pytest
 
-from apis.meta import MANAGED, TENANT_LABEL
-from apis.problems import Unavailable
-from manager.cli.apply import applying, deleting
-from manager.kube.client import ApiCluster
+from copyhold.apis.meta import MANAGED, TENANT_LABEL
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.cli.apply import applying, deleting
+from copyhold.manager.kube.client import ApiCluster
 from tests.scenario.apply.user import User, generated, parent_of
 from tests.support.api import eventually, ref
 from tests.support.rbac import in_force
@@ -125,7 +125,7 @@ def test_a_signal_ends_the_takeover(stage, admin, number):
     stage.create(secret(name, stage.home, crt="1"))
     parent = ref(VERSION, "GlobalTenantResource", name)
     words = f"copy secret/{name} -n {stage.home} --to {shop} --name {name} --take-over --yes --kubeconfig {admin.kubeconfig}"
-    command = ["env", f"--default-signal={number.name}", sys.executable, "-m", "manager.cli", *words.split()]
+    command = ["env", f"--default-signal={number.name}", sys.executable, "-m", "copyhold", *words.split()]
     with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as process:
         stage.made.append(eventually(lambda: stage.api.get(parent).expect(200).body, timeout=60))
         process.send_signal(number)

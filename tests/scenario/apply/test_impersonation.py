@@ -2,12 +2,12 @@
 
 import pytest
 
-from apis.intent import Identity
-from manager.app.publisher import settings_of
-from manager.cli import controller_settings
-from manager.client.apply import accounts
-from policy.account import Accounts
-from policy.settings import DEFAULTS
+from copyhold.apis.intent import Identity
+from copyhold.manager.app.publisher import settings_of
+from copyhold.manager.cli import controller_settings
+from copyhold.manager.client.apply import accounts
+from copyhold.policy.account import Accounts
+from copyhold.policy.settings import DEFAULTS
 from tests.scenario.apply.user import generated, parent_of
 from tests.support.permits import role_binding
 from tests.support.stage import config_map

@@ -4,7 +4,7 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from manager.cli.commands import main
+from copyhold.manager.cli.commands import main
 from tests.scenario.apply.user import generated, parent_of
 from tests.support.api import ref
 from tests.support.stage import VERSION, config_map, group

@@ -2,12 +2,12 @@
 
 import pytest
 
-from apis.problems import Unavailable
-from manager.cli.outage import error_lines
-from manager.client.apply import following
-from manager.client.overview import controller_health
-from manager.client.overview.controller_health import ControllerHealth, Health
-from manager.kube.errors import RequestInfo, problem
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.cli.outage import error_lines
+from copyhold.manager.client.apply import following
+from copyhold.manager.client.overview import controller_health
+from copyhold.manager.client.overview.controller_health import ControllerHealth, Health
+from copyhold.manager.kube.errors import RequestInfo, problem
 from tests.scenario.apply.user import parent_of
 from tests.support.api import ref
 

@@ -7,12 +7,12 @@ from unittest.mock import AsyncMock, call
 
 import pytest
 
-from apis.copyhold.globaltenantresource import KIND
-from apis.kind import Parent
-from apis.meta import REQUEST_RECONCILE, Key
-from manager.client.apply import following, ordering, requesting
-from policy.agenda.requests import HANDLED
-from policy.apply.progress import Outcome, State
+from copyhold.apis.copyhold.globaltenantresource import KIND
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import REQUEST_RECONCILE, Key
+from copyhold.manager.client.apply import following, ordering, requesting
+from copyhold.policy.agenda.requests import HANDLED
+from copyhold.policy.apply.progress import Outcome, State
 
 
 def failed(message):

@@ -2,9 +2,9 @@
 
 import pytest
 
-from apis.meta import ACCOUNTS_LABEL, ACCOUNTS_NAMESPACE, Ref
-from policy.accounts_namespace import namespace_manifest
-from policy.rbac.generated import LABELS
+from copyhold.apis.meta import ACCOUNTS_LABEL, ACCOUNTS_NAMESPACE, Ref
+from copyhold.policy.accounts_namespace import namespace_manifest
+from copyhold.policy.rbac.generated import LABELS
 from tests.scenario.apply.user import User, generated, parent_of
 from tests.support.api import eventually, ref
 from tests.support.edits import BINDING

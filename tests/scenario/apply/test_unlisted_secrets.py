@@ -2,11 +2,11 @@
 
 import pytest
 
-from apis.intent import Identity
-from manager.app.publisher import settings_of
-from manager.cli import controller_settings
-from manager.kube import watch
-from policy.settings import DEFAULTS
+from copyhold.apis.intent import Identity
+from copyhold.manager.app.publisher import settings_of
+from copyhold.manager.cli import controller_settings
+from copyhold.manager.kube import watch
+from copyhold.policy.settings import DEFAULTS
 from tests.scenario.apply.user import generated
 from tests.support.api import eventually, ref
 from tests.support.printed_rbac import apply_printed, printed_rbac

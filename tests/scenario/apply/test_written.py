@@ -9,9 +9,9 @@ from unittest.mock import patch
 import pytest
 import yaml
 
-from apis.problems import Stale, Unavailable
-from manager.cli.apply import applying, deleting
-from manager.kube.client import ApiCluster
+from copyhold.apis.problems import Stale, Unavailable
+from copyhold.manager.cli.apply import applying, deleting
+from copyhold.manager.kube.client import ApiCluster
 from tests.scenario.apply.user import generated, parent_of, permitted
 from tests.scenario.transfer.comparison import content, differences
 from tests.scenario.transfer.manifests import draw

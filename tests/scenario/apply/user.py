@@ -5,7 +5,7 @@ from dataclasses import dataclass
 import yaml
 from click.testing import CliRunner
 
-from manager.cli.commands import main
+from copyhold.manager.cli.commands import main
 from tests.support.api import ref
 from tests.support.stage import RBAC, VERSION
 

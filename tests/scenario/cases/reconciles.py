@@ -2,8 +2,8 @@
 
 from typing import Any
 
-from apis.meta import MANAGED, PARENT_PREFIX
-from manager.controller.controller import Controller
+from copyhold.apis.meta import MANAGED, PARENT_PREFIX
+from copyhold.manager.controller.controller import Controller
 from tests.support.api import Manifest, eventually
 from tests.support.controller import RunningController, Sent
 from tests.support.names import fresh

@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from manager.controller.controller import Controller
+from copyhold.manager.controller.controller import Controller
 from tests.scenario.cases.reconciles import item, target_writes
 from tests.support.api import Manifest, eventually, ref
 from tests.support.stage import Stage, config_map, group

@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from manager.controller.controller import Controller
+from copyhold.manager.controller.controller import Controller
 from tests.scenario.cases.reconciles import OPEN, item, look_again, target_writes, writes_of_another_look
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import RunningController

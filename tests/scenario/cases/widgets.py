@@ -3,7 +3,7 @@
 from functools import partial
 from typing import Any
 
-from apis.intent import Identity
+from copyhold.apis.intent import Identity
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller_rbac import ACCOUNT, NAMESPACE
 from tests.support.names import fresh

@@ -45,5 +45,5 @@ def installed(server: Access, api: Api, manager_access: Access, policies: object
 def clock(monkeypatch):
     """The library's time, in a list of one value."""
     time = [datetime.now(UTC)]
-    monkeypatch.setattr("manager.library.call._now", lambda: time[0])
+    monkeypatch.setattr("copyhold.manager.library.call._now", lambda: time[0])
     return time

@@ -8,8 +8,8 @@ from datetime import datetime, timedelta
 import pytest
 
 import copyhold
-from apis.meta import FINALIZER, PROTECTED
 from copyhold import Group, Policy
+from copyhold.apis.meta import FINALIZER, PROTECTED
 from tests.support.api import Manifest, eventually, ref
 from tests.support.library import GROUP, OPEN, TARGET_RULES, Request, Shop, define, definition, secret
 from tests.support.rbac import allowed
@@ -204,7 +204,7 @@ def test_a_cluster_scoped_owner_with_short_conditions_works(shop: Shop) -> None:
 @pytest.mark.e2e
 def test_more_than_200_targets_are_refused_and_200_can_be_replaced(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> None:
     """The limit is lowered to three, which keeps the test quick."""
-    monkeypatch.setattr("policy.inventory.layout.INLINE", 3)
+    monkeypatch.setattr("copyhold.policy.inventory.layout.INLINE", 3)
     owner = shop.owner()
     for before, stays in ((maps(), []), (maps("a", "b", "c"), ["a", "b", "c"]), (maps("d", "e", "f"), ["d", "e", "f"])):
         assert shop.settled(owner, before).ready
@@ -242,9 +242,9 @@ def test_a_deleted_owner_gives_up_after_its_service_account_is_deleted(shop: Sho
     eventually(lambda: not allowed(shop.api, user, verb="delete", resource="configmaps", namespace=shop.home))
     deleted = shop.delete(owner)
     start = datetime.fromisoformat(deleted["metadata"]["deletionTimestamp"])
-    monkeypatch.setattr("manager.library.call._now", lambda: start + timedelta(seconds=59))
+    monkeypatch.setattr("copyhold.manager.library.call._now", lambda: start + timedelta(seconds=59))
     assert [item.reason for item in shop.reconcile(deleted, service_account=account).items] == ["AccountMissing"]
-    monkeypatch.setattr("manager.library.call._now", lambda: start + timedelta(seconds=60))
+    monkeypatch.setattr("copyhold.manager.library.call._now", lambda: start + timedelta(seconds=60))
     result = shop.reconcile(deleted, service_account=account)
     assert (result.finalized, shop.api.get(owner).status, shop.names()) == (True, 404, ["a"])
     assert f"copyhold release ConfigMap a --namespace {shop.home}" in result.warnings[0]

@@ -6,8 +6,8 @@ from datetime import timedelta
 
 import pytest
 
-from apis.meta import CONFIRM_PRUNE
 from copyhold import Group
+from copyhold.apis.meta import CONFIRM_PRUNE
 from tests.scenario.removal.manifests import REFUSED, binding, claim, exists, namespace, subjects
 from tests.support.api import ref
 from tests.support.library import OPEN, TARGET_RULES

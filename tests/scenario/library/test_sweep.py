@@ -13,12 +13,12 @@ import orjson
 import pytest
 
 import copyhold
-from apis.meta import FINALIZER
-from apis.problems import Unavailable
 from copyhold import Group, Policy
-from manager.reconcile.storage.inventory import RECORD_OF
-from manager.transport.endpoint import Response
-from policy.inventory.shards import Shard, decode
+from copyhold.apis.meta import FINALIZER
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.reconcile.storage.inventory import RECORD_OF
+from copyhold.manager.transport.endpoint import Response
+from copyhold.policy.inventory.shards import Shard, decode
 from tests.support.api import Manifest
 from tests.support.library import Request, Send, Shop, intercepted
 from tests.support.seed import every, stride
@@ -161,7 +161,7 @@ async def sweep(shop: Shop, fault: str, numbers: Iterable[int], *, hasty: bool) 
 @pytest.fixture(autouse=True)
 def _no_late_writes(monkeypatch: pytest.MonkeyPatch) -> None:
     """Each story waits for the requests that were sent, so a call need not wait for late ones."""
-    monkeypatch.setattr("manager.reconcile.applying.apply.WRITE_TIMEOUT", 0.0)
+    monkeypatch.setattr("copyhold.manager.reconcile.applying.apply.WRITE_TIMEOUT", 0.0)
 
 
 @pytest.mark.soak
@@ -178,7 +178,7 @@ async def test_a_fault_at_any_write_of_a_large_protected_inventory_leaks_nothing
     installed: Shop, fault: str, hasty: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """With a limit of three, the inventory moves into TargetRecords, and back when it shrinks."""
-    monkeypatch.setattr("policy.inventory.layout.INLINE", 3)
+    monkeypatch.setattr("copyhold.policy.inventory.layout.INLINE", 3)
     assert await sweep(installed, fault, every(STRIDE), hasty=hasty) >= 23 // STRIDE
 
 

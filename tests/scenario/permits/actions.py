@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from apis.intent import Identity
-from manager.permits.signing.keys import Keyring
+from copyhold.apis.intent import Identity
+from copyhold.manager.permits.signing.keys import Keyring
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import RunningController
 from tests.support.names import fresh

@@ -8,8 +8,8 @@ from pathlib import Path
 import yaml
 from click.testing import CliRunner, Result
 
-from manager.cli.commands import main
-from policy.kube.timestamps import format_time
+from copyhold.manager.cli.commands import main
+from copyhold.policy.kube.timestamps import format_time
 from tests.realserver.access import Access
 from tests.scenario.permits.actions import given, said, wake
 from tests.support.admission import ours

@@ -2,8 +2,8 @@
 
 from typing import Any
 
-from apis.meta import PARENT_EXTRA
-from apis.problems import Forbidden
+from copyhold.apis.meta import PARENT_EXTRA
+from copyhold.apis.problems import Forbidden
 from tests.support.api import Manifest, Reply, eventually, ref
 from tests.support.controller import RunningController
 from tests.support.permits import LOCAL, Permits

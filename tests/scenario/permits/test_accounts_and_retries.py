@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-from apis.meta import GROUP, PROTECTED, TARGET_PREFIX
-from policy.account import Accounts
+from copyhold.apis.meta import GROUP, PROTECTED, TARGET_PREFIX
+from copyhold.policy.account import Accounts
 from tests.scenario.permits.actions import MAPS, expire, given, strip, target, unwritable, wake
 from tests.support.api import Manifest, ref
 from tests.support.permits import LOCAL, Permits, config_map

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from manager.cli.commands import main
+from copyhold.manager.cli.commands import main
 from tests.realserver.access import ORDINARY
 from tests.realserver.server import RealServer
 from tests.scenario.permits.actions import token_of

@@ -7,7 +7,7 @@ from unittest.mock import ANY
 
 import pytest
 
-from apis.intent import Identity
+from copyhold.apis.intent import Identity
 from tests.scenario.permits.tampering import absent, active, given, look, refused, says, without_bind
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import RunningController

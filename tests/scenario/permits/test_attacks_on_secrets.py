@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from manager.cli.commands import main
-from manager.telemetry.log import configure
+from copyhold.manager.cli.commands import main
+from copyhold.manager.telemetry.log import configure
 from tests.scenario.permits.tampering import absent, active, look, ready_of, says
 from tests.support.api import Manifest, eventually, ref
 from tests.support.permits import Permits

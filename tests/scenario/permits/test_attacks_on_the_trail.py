@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from policy.kube.canonical import canonical
+from copyhold.policy.kube.canonical import canonical
 from tests.scenario.permits.tampering import absent, active, as_the_manager, given, look, says, without_webhooks
 from tests.support.api import Manifest, ref
 from tests.support.permit.forgery import approval, unsigned

@@ -2,12 +2,12 @@
 
 import pytest
 
-from apis.copyhold.resourcepermit import KIND
-from apis.kind import Parent
-from apis.meta import Ref
-from apis.problems import Forbidden
-from policy.kube.conditions import ready_of
-from policy.overview.unlocking import unlocking_options
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Ref
+from copyhold.apis.problems import Forbidden
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.overview.unlocking import unlocking_options
 from tests.support.api import eventually, ref
 from tests.support.controller import Clock
 from tests.support.faults import Faulty, fail

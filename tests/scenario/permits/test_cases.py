@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from manager.permits.signing import verify
+from copyhold.manager.permits.signing import verify
 from tests.scenario.permits.actions import expire, given, pass_time, public_keys, said, target, token_of, wake
 from tests.support.api import Manifest, Reply, eventually, ref
 from tests.support.permits import LOCAL, Permits, config_map

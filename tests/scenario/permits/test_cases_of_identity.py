@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from apis.meta import PARENT_EXTRA
+from copyhold.apis.meta import PARENT_EXTRA
 from tests.scenario.permits.actions import MAPS, given, stuck, target, token_of
 from tests.support.api import Manifest, eventually, ref
 from tests.support.permits import Permits, config_map

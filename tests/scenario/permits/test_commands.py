@@ -9,8 +9,8 @@ import pytest
 import yaml
 from click.testing import CliRunner, Result
 
-from manager.cli.commands import main
-from manager.client.examples.roles import SHIPPED
+from copyhold.manager.cli.commands import main
+from copyhold.manager.client.examples.roles import SHIPPED
 from tests.realserver.access import Access
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller_rbac import NAMESPACE

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from manager.cli.commands import main
+from copyhold.manager.cli.commands import main
 from tests.scenario.cases import widgets
 from tests.support.api import Manifest, ref
 from tests.support.console import path_of, running, signed_in

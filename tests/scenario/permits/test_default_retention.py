@@ -1,6 +1,6 @@
 """The installation has a default for `keepFor`."""
 
-from policy.settings import DEFAULTS
+from copyhold.policy.settings import DEFAULTS
 from tests.scenario.permits.actions import expire, given
 
 

@@ -4,10 +4,10 @@ from itertools import count
 
 import pytest
 
-from apis.meta import OVERRIDDEN_PREFIX
-from policy.permits.exceptions.preview import lost_values, needs_controller
-from policy.ssa.origin import PERMIT_MANAGER
-from policy.ssa.ownership import entry_of
+from copyhold.apis.meta import OVERRIDDEN_PREFIX
+from copyhold.policy.permits.exceptions.preview import lost_values, needs_controller
+from copyhold.policy.ssa.origin import PERMIT_MANAGER
+from copyhold.policy.ssa.ownership import entry_of
 from tests.scenario.permits.actions import expire, given, pass_time, said
 from tests.scenario.removal.manifests import claim
 from tests.support.api import eventually, ref

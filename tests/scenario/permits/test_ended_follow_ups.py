@@ -2,8 +2,8 @@
 
 import pytest
 
-from apis.copyhold.resourcepermit import TRANSITION
-from manager.permits.signing import verify
+from copyhold.apis.copyhold.resourcepermit import TRANSITION
+from copyhold.manager.permits.signing import verify
 from tests.scenario.permits.actions import given, public_keys
 from tests.support.api import Manifest, ref
 from tests.support.permit.follow_ups import TERMS, binding, ends, follow_up, overlap

@@ -3,8 +3,8 @@
 import pytest
 from click.testing import CliRunner
 
-from manager.app.instrumentation import _share
-from manager.cli.commands import main
+from copyhold.manager.app.instrumentation import _share
+from copyhold.manager.cli.commands import main
 from tests.scenario.permits.actions import clerk, expire, given, pass_time
 from tests.support.api import eventually, ref
 from tests.support.permit.exceptions import FORCED, Baseline, quota

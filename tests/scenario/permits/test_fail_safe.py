@@ -4,7 +4,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from policy.kube.timestamps import format_time
+from copyhold.policy.kube.timestamps import format_time
 from tests.realserver.server import RealServer
 from tests.scenario.permits.actions import pass_time
 from tests.support.api import eventually, ref

@@ -12,8 +12,8 @@ from functools import partial
 import pytest
 import uvloop
 
-from manager.embedded.faults import Faults, Match
-from manager.render.pool import Renderer
+from copyhold.manager.embedded.faults import Faults, Match
+from copyhold.manager.render.pool import Renderer
 from tests.support.api import ref
 from tests.support.controller import options
 from tests.support.controller_rbac import NAMESPACE

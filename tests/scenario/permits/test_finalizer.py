@@ -1,6 +1,6 @@
 """Every way of deleting a permit revokes its access."""
 
-from apis.meta import FINALIZER
+from copyhold.apis.meta import FINALIZER
 from tests.support.api import Manifest, ref
 from tests.support.deletion import NoFinalizers, finalizers, replace, unguard
 from tests.support.permits import Permits

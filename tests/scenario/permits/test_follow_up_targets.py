@@ -2,8 +2,8 @@
 
 import pytest
 
-from apis.meta import ACTIVE_UNTIL_PREFIX, PARENT_EXTRA, PARENT_PREFIX
-from apis.problems import Forbidden
+from copyhold.apis.meta import ACTIVE_UNTIL_PREFIX, PARENT_EXTRA, PARENT_PREFIX
+from copyhold.apis.problems import Forbidden
 from tests.scenario.permits.actions import clerk, expire, given, pass_time, strip
 from tests.support.api import Manifest, eventually, ref
 from tests.support.faults import Call, Fault, Faulty, Send

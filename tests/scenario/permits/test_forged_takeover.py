@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.meta import PARENT_PREFIX, PROTECTED, TARGET_PREFIX
+from copyhold.apis.meta import PARENT_PREFIX, PROTECTED, TARGET_PREFIX
 from tests.scenario.permits.tampering import active, given
 from tests.support.permits import config_map
 from tests.support.stage import config_map as a_map

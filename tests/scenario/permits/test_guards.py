@@ -4,9 +4,9 @@ from datetime import timedelta
 
 import pytest
 
-from apis.copyhold.resourcepermit import LIST_TEMPLATES
-from manager.permits.signing.verify import check
-from policy.kube.timestamps import format_time
+from copyhold.apis.copyhold.resourcepermit import LIST_TEMPLATES
+from copyhold.manager.permits.signing.verify import check
+from copyhold.policy.kube.timestamps import format_time
 from tests.scenario.permits.actions import ADMISSION, pass_time, public_keys, target
 from tests.support.api import Manifest, eventually, ref
 from tests.support.permit.team import LOCAL_REVIEWER, REQUESTER, REVIEWER, annotate, last, team

@@ -6,8 +6,8 @@ from contextlib import closing
 import pytest
 from click.testing import CliRunner
 
-from manager.cli.commands import main
-from policy.platforms import PRESETS
+from copyhold.manager.cli.commands import main
+from copyhold.policy.platforms import PRESETS
 from tests.support.api import ref
 from tests.support.permits import REVIEWS, RULES, PermitWebhook
 from tests.support.stage import VERSION

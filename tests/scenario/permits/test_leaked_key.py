@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from manager.cli.permit.main import permit as permit_command
-from manager.permits.signing.keys import NAME, Keyring
-from policy.permits.audit.trail import hash_of
+from copyhold.manager.cli.permit.main import permit as permit_command
+from copyhold.manager.permits.signing.keys import NAME, Keyring
+from copyhold.policy.permits.audit.trail import hash_of
 from tests.scenario.permits.tampering import absent, active, as_the_manager, given
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller_rbac import NAMESPACE

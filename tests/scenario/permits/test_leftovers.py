@@ -2,12 +2,12 @@
 
 import pytest
 
-from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, Ref
-from manager.admission.origin import NAME as ORIGIN
-from manager.controller.controller import Controller
-from manager.controller.gc import release
-from policy.ssa.payload import SERVER_SET
-from policy.ssa.permit_marks import permit_marks
+from copyhold.apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, Ref
+from copyhold.manager.admission.origin import NAME as ORIGIN
+from copyhold.manager.controller.controller import Controller
+from copyhold.manager.controller.gc import release
+from copyhold.policy.ssa.payload import SERVER_SET
+from copyhold.policy.ssa.permit_marks import permit_marks
 from tests.scenario.permits.actions import MAPS, clerk, expire, given, strip, target
 from tests.scenario.permits.tampering import without_bind
 from tests.support.api import Manifest, eventually, ref

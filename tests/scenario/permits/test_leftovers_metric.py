@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, MANAGED, PARENT_PREFIX
+from copyhold.apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, MANAGED, PARENT_PREFIX
 from tests.support.api import eventually, ref
 from tests.support.permit.leftovers import VIEW
 from tests.support.permit.replicas import replicas, space

@@ -2,10 +2,10 @@
 
 import pytest
 
-from apis.intent import Identity
-from apis.meta import Ref
-from policy.permits.revocation.emptying import NO_POD
-from policy.rbac.generated import FINALIZER
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import Ref
+from copyhold.policy.permits.revocation.emptying import NO_POD
+from copyhold.policy.rbac.generated import FINALIZER
 from tests.scenario.apply.user import User, generated
 from tests.scenario.permits.actions import expire, given, pass_time, said
 from tests.support.api import eventually, ref

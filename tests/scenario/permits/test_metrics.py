@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from apis.kind import NATIVE
-from manager.app.instrumentation import build_observer
-from manager.stakater.metrics import TemplateMetrics
-from manager.telemetry.metrics import Metrics
+from copyhold.apis.kind import NATIVE
+from copyhold.manager.app.instrumentation import build_observer
+from copyhold.manager.stakater.metrics import TemplateMetrics
+from copyhold.manager.telemetry.metrics import Metrics
 from tests.support.api import eventually
 from tests.support.controller import OwnParentsElector
 from tests.support.permits import Permits

@@ -7,11 +7,11 @@ from typing import Any
 import pytest
 from click.testing import CliRunner
 
-from apis.copyhold.resourcepermit import TRANSITION
-from apis.problems import Forbidden
-from manager.cli.permit.main import permit as permit_command
-from manager.permits.notifications.notifier import CURSOR
-from manager.permits.notifications.receiver import parse_receiver
+from copyhold.apis.copyhold.resourcepermit import TRANSITION
+from copyhold.apis.problems import Forbidden
+from copyhold.manager.cli.permit.main import permit as permit_command
+from copyhold.manager.permits.notifications.notifier import CURSOR
+from copyhold.manager.permits.notifications.receiver import parse_receiver
 from tests.scenario.permits.actions import expire, given, pass_time, target
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import RunningController

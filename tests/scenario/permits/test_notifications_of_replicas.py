@@ -4,8 +4,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from manager.permits.notifications.notifier import SENDER
-from policy.election.membership import shard_of
+from copyhold.manager.permits.notifications.notifier import SENDER
+from copyhold.policy.election.membership import shard_of
 from tests.support.api import eventually
 from tests.support.names import fresh
 from tests.support.permit.receivers import complete

@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner, Result
 
-from apis.copyhold.resourcepermit import TRANSITION
-from manager.cli.commands import main
-from policy.kube.timestamps import format_time
+from copyhold.apis.copyhold.resourcepermit import TRANSITION
+from copyhold.manager.cli.commands import main
+from copyhold.policy.kube.timestamps import format_time
 from tests.realserver.access import Access
 from tests.support.api import Manifest, eventually, ref
 from tests.support.permits import Permits, role_binding

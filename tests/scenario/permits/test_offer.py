@@ -8,8 +8,8 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from apis.meta import ACCOUNTS_NAMESPACE
-from manager.cli.commands import main
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE
+from copyhold.manager.cli.commands import main
 from tests.scenario.apply.user import generated
 from tests.support.api import eventually, ref
 from tests.support.rbac import allowed

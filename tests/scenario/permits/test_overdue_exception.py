@@ -5,7 +5,7 @@ import re
 import pytest
 from click.testing import CliRunner
 
-from manager.cli.commands import main
+from copyhold.manager.cli.commands import main
 from tests.scenario.permits.actions import given
 from tests.support.permit.exceptions import Baseline
 from tests.support.permit.follow_ups import ends

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from apis.copyhold.resourcepermit import KIND
+from copyhold.apis.copyhold.resourcepermit import KIND
 from tests.realserver.access import Access
 from tests.support.api import ref
 from tests.support.permits import Permits, config_map

@@ -1,7 +1,7 @@
 """`request.reason` is always text."""
 
-from manager.permits.snapshot.request import PermitRequest
-from manager.render.names import REQUEST_FIELDS
+from copyhold.manager.permits.snapshot.request import PermitRequest
+from copyhold.manager.render.names import REQUEST_FIELDS
 from tests.manager.permits.templates import local
 
 HEAD = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: NAME}\ndata:\n"

@@ -6,14 +6,14 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from click.testing import CliRunner
 
-from apis.copyhold.permitrecord import KIND, NAMESPACE_LABEL
-from apis.problems import Unavailable
-from manager.app import periodic
-from manager.cli.commands import main
-from manager.permits.notifications.notifier import SENDER
-from manager.permits.signing import verify
-from policy.kube.timestamps import parse_time
-from policy.permits.revocation import records
+from copyhold.apis.copyhold.permitrecord import KIND, NAMESPACE_LABEL
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.app import periodic
+from copyhold.manager.cli.commands import main
+from copyhold.manager.permits.notifications.notifier import SENDER
+from copyhold.manager.permits.signing import verify
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.permits.revocation import records
 from tests.scenario.permits.actions import expire, given, pass_time, public_keys
 from tests.support.api import Manifest, ref
 from tests.support.faults import Call, Fault, Faulty, fail

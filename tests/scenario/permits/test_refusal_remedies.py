@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
-from apis.copyhold.resourcepermit import TRANSITION
-from apis.meta import FINALIZER, GROUP
+from copyhold.apis.copyhold.resourcepermit import TRANSITION
+from copyhold.apis.meta import FINALIZER, GROUP
 from tests.scenario.remedies.commands import Run, run
 from tests.support.api import Manifest, Reply, eventually, ref
 from tests.support.permits import Permits

@@ -6,13 +6,13 @@ from typing import Any
 
 import pytest
 
-from apis.copyhold.resourcepermit import TRANSITION
-from apis.problems import Forbidden, Unavailable
-from manager.cli.permit.describe import whole
-from manager.controller import controller as controller_module
-from manager.controller import workers
-from manager.permits.controller import remains
-from manager.permits.signing import verify
+from copyhold.apis.copyhold.resourcepermit import TRANSITION
+from copyhold.apis.problems import Forbidden, Unavailable
+from copyhold.manager.cli.permit.describe import whole
+from copyhold.manager.controller import controller as controller_module
+from copyhold.manager.controller import workers
+from copyhold.manager.permits.controller import remains
+from copyhold.manager.permits.signing import verify
 from tests.scenario.permits.actions import expire, given, pass_time, public_keys, said
 from tests.support.api import Manifest, eventually, ref
 from tests.support.edits import claim

@@ -2,8 +2,8 @@
 
 import pytest
 
-from apis.meta import FINALIZER, GROUP
-from manager.permits.controller.events import ACTOR_LABEL, actor_label, notice
+from copyhold.apis.meta import FINALIZER, GROUP
+from copyhold.manager.permits.controller.events import ACTOR_LABEL, actor_label, notice
 from tests.scenario.permits.actions import MAPS, expire, given, pass_time, said, stuck, target, unanswered, wake
 from tests.support.api import Manifest, ref
 from tests.support.permits import Permits, config_map

@@ -5,11 +5,11 @@ from datetime import UTC, datetime
 
 import pytest
 
-from apis.copyhold.resourcepermit import KIND
-from manager.permits.signing import verify
-from manager.permits.signing.keys import NAME as KEYS
-from manager.permits.signing.keys import public_keys
-from policy.kube.timestamps import parse_time
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.manager.permits.signing import verify
+from copyhold.manager.permits.signing.keys import NAME as KEYS
+from copyhold.manager.permits.signing.keys import public_keys
+from copyhold.policy.kube.timestamps import parse_time
 from tests.support.api import eventually, ref
 from tests.support.permit.replicas import ask, bindings, in_phase, replicas, space, template
 from tests.support.process import Place, Replica

@@ -3,8 +3,8 @@
 import pytest
 from structlog.testing import capture_logs
 
-from apis.meta import OVERRIDDEN_PREFIX
-from manager.admission.origin import NAME as ORIGIN
+from copyhold.apis.meta import OVERRIDDEN_PREFIX
+from copyhold.manager.admission.origin import NAME as ORIGIN
 from tests.scenario.permits.actions import expire, given, target
 from tests.support import velero
 from tests.support.api import Manifest, ref

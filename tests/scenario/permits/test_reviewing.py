@@ -3,8 +3,8 @@
 import pytest
 from click.testing import CliRunner
 
-from apis.copyhold.resourcepermit import TRANSITION
-from manager.cli.permit.main import permit as permit_command
+from copyhold.apis.copyhold.resourcepermit import TRANSITION
+from copyhold.manager.cli.permit.main import permit as permit_command
 from tests.support.api import ref
 from tests.support.console import path_of, press, signed_in
 
@@ -32,7 +32,7 @@ def test_every_way_to_approve_needs_the_comment(permits, console, run, monkeypat
     assert "requires a comment" in permits.as_(local).merge_patch(permit, annotation).expect(422).message
     assert "--message" in run(local, "approve", permit, "--yes").output
     assert run(local, "approve", permit, "--yes", "--message=by flag").exit_code == 0
-    monkeypatch.setattr("manager.cli.common.at_terminal", lambda: True)
+    monkeypatch.setattr("copyhold.manager.cli.common.at_terminal", lambda: True)
     assert run(other, "approve", permit, typed="y\nby prompt\n").exit_code == 0
 
     with signed_in(console(permits.bob).address) as bob:
@@ -62,7 +62,7 @@ def test_an_answer_does_not_approve_another_request_of_the_same_name(permits, ru
         permits.reaches(second, "Requested")
         return True
 
-    monkeypatch.setattr("manager.cli.permit.review.confirm", replaced_meanwhile)
+    monkeypatch.setattr("copyhold.manager.cli.permit.review.confirm", replaced_meanwhile)
     result = run(permits.bob, "approve", permit)
     assert (result.exit_code, "was replaced by another request" in result.output) == (1, True)
     assert permits.stage.read(permit)["status"]["phase"] == "Requested"

@@ -2,7 +2,7 @@
 
 import pytest
 
-from manager.permits.controller import template_checks
+from copyhold.manager.permits.controller import template_checks
 from tests.scenario.permits.actions import given
 from tests.support.api import eventually
 from tests.support.permits import role_binding

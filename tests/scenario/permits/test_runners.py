@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 
-from apis.intent import Identity
-from policy.account import Accounts
+from copyhold.apis.intent import Identity
+from copyhold.policy.account import Accounts
 from tests.realserver.access import Access
 from tests.scenario.permits.actions import given, said
 from tests.support.api import ref

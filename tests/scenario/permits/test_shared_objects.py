@@ -5,9 +5,9 @@ from datetime import timedelta
 import pytest
 from click.testing import CliRunner
 
-from manager.cli.commands import main
-from manager.permits.targets import succession
-from policy.kube.timestamps import format_time
+from copyhold.manager.cli.commands import main
+from copyhold.manager.permits.targets import succession
+from copyhold.policy.kube.timestamps import format_time
 from tests.scenario.permits.actions import expire, given, pass_time, said
 from tests.support.api import ref
 from tests.support.ownership import holders, manager_of

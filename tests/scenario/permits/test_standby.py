@@ -9,11 +9,11 @@ from typing import Any
 
 import pytest
 
-from apis.copyhold.resourcepermit import KIND, TRANSITION
-from apis.kind import Parent
-from manager.permits.controller import leftovers, standby
-from manager.reconcile.context import Clock
-from policy.kube.timestamps import format_time, parse_time
+from copyhold.apis.copyhold.resourcepermit import KIND, TRANSITION
+from copyhold.apis.kind import Parent
+from copyhold.manager.permits.controller import leftovers, standby
+from copyhold.manager.reconcile.context import Clock
+from copyhold.policy.kube.timestamps import format_time, parse_time
 from tests.scenario.permits.actions import given
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import RunningController

@@ -4,8 +4,8 @@ from datetime import timedelta
 
 import pytest
 
-from manager.permits.signing.verify import check
-from policy.kube.timestamps import format_time
+from copyhold.manager.permits.signing.verify import check
+from copyhold.policy.kube.timestamps import format_time
 from tests.scenario.permits.actions import pass_time, public_keys, said, target
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import RunningController

@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.meta import Ref
+from copyhold.apis.meta import Ref
 from tests.scenario.apply.user import User, generated
 from tests.support.api import eventually, ref
 from tests.support.permits import GLOBAL, config_map

@@ -5,11 +5,11 @@ from datetime import UTC, datetime
 
 import pytest
 
-from apis.intent import Identity
-from apis.kind import Parent
-from manager.permits.controller import template_checks
-from manager.permits.validation.template import KINDS
-from policy.findings.collect import findings
+from copyhold.apis.intent import Identity
+from copyhold.apis.kind import Parent
+from copyhold.manager.permits.controller import template_checks
+from copyhold.manager.permits.validation.template import KINDS
+from copyhold.policy.findings.collect import findings
 from tests.support.api import eventually, ref
 from tests.support.library import GROUP, define, definition
 from tests.support.permits import role_binding

@@ -6,8 +6,8 @@ from dataclasses import dataclass, field
 
 import pytest
 
-from apis.problems import Forbidden
-from manager.controller.controller import Controller
+from copyhold.apis.problems import Forbidden
+from copyhold.manager.controller.controller import Controller
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import RunningController
 from tests.support.faults import Call, Fault, Faulty, Send

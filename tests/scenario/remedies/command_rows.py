@@ -6,8 +6,8 @@ from typing import Any
 
 import yaml
 
-from apis.meta import ACCOUNTS_NAMESPACE, TENANT_LABEL
-from manager.dryrun.files import parse
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE, TENANT_LABEL
+from copyhold.manager.dryrun.files import parse
 from tests.scenario.remedies.rows import WITH_SECRET, X, Y, apply_rbac, binding, cordoned, only_a, weak_account
 from tests.scenario.remedies.scene import GLOBAL, LOCAL, Row, Scene, Step
 from tests.support.api import Manifest, ref

@@ -1,9 +1,9 @@
 """The messages that depend on the flags of the controller, and how a user follows each."""
 
-from apis.meta import TENANT_LABEL
-from apis.reasons import Reason
-from policy.account import Accounts
-from policy.tenancy import TenantSource
+from copyhold.apis.meta import TENANT_LABEL
+from copyhold.apis.reasons import Reason
+from copyhold.policy.account import Accounts
+from copyhold.policy.tenancy import TenantSource
 from tests.scenario.remedies.command_rows import strong
 from tests.scenario.remedies.rows import X, Y, in_a, only_a
 from tests.scenario.remedies.scene import GLOBAL, LOCAL, Row, Scene

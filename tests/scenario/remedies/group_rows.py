@@ -1,7 +1,7 @@
 """The messages about the namespaces, queries and policy of a group, and how a user follows each."""
 
-from apis.meta import TENANT_LABEL
-from apis.reasons import Reason
+from copyhold.apis.meta import TENANT_LABEL
+from copyhold.apis.reasons import Reason
 from tests.scenario.cases import widgets
 from tests.scenario.remedies.command_rows import then
 from tests.scenario.remedies.rows import MERGE, OPEN, TAKE, X, Y, context, exclude_a, for_x, in_a, only_a, source

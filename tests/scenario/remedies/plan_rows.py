@@ -2,9 +2,9 @@
 
 from unittest.mock import patch
 
-from apis.intent import Identity
-from apis.meta import ACCOUNTS_NAMESPACE
-from policy.accounts_namespace import namespace_manifest
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE
+from copyhold.policy.accounts_namespace import namespace_manifest
 from tests.scenario.remedies.command_rows import (
     CLUSTER,
     PLAN_IN_CLUSTER,
@@ -98,7 +98,7 @@ def grant_rendered(scene: Scene) -> None:
 
 def exported_large_parent(scene: Scene) -> None:
     """The file is the output of `kubectl get`, for a parent with TargetRecords that may not prune its Secret."""
-    scene.stage.stack.enter_context(patch("policy.inventory.layout.INLINE", 2))
+    scene.stage.stack.enter_context(patch("copyhold.policy.inventory.layout.INLINE", 2))
     scene.ready(group(X, ref("v1", "Secret", "old")))
     scene.stage.service_account("own")
     scene.edit(resources=[group(X)], serviceAccount={"name": "own", "namespace": scene.stage.home})

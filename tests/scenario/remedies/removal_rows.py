@@ -1,8 +1,8 @@
 """The messages about the removal of targets and of access, and how a user follows each."""
 
-from apis.meta import MANAGED
-from apis.reasons import Reason
-from policy.plan.subjects import MAX_RECORDED
+from copyhold.apis.meta import MANAGED
+from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.subjects import MAX_RECORDED
 from tests.scenario.remedies.command_rows import deploy, parent, row, strong, succeed
 from tests.scenario.remedies.rows import OPEN, TAKE, X, Y, binding, create_role, in_a, only_a
 from tests.scenario.remedies.scene import Row, Scene

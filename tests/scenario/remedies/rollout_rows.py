@@ -1,6 +1,6 @@
 """The messages about a rollout, and how a user follows each. A row ends without `spec.rollout`, so that no change waits."""
 
-from apis.meta import PAUSE_ROLLOUT
+from copyhold.apis.meta import PAUSE_ROLLOUT
 from tests.scenario.remedies.command_rows import add, row, then
 from tests.scenario.remedies.removal_rows import access_of
 from tests.scenario.remedies.rows import OPEN, X, in_a

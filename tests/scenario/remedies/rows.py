@@ -5,10 +5,10 @@ from typing import Any
 
 import yaml
 
-from apis.intent import Identity
-from apis.meta import CONFIRM_PRUNE, TENANT_LABEL
-from apis.reasons import Reason
-from manager.dryrun.files import parse
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import CONFIRM_PRUNE, TENANT_LABEL
+from copyhold.apis.reasons import Reason
+from copyhold.manager.dryrun.files import parse
 from tests.scenario.remedies.scene import GLOBAL, LOCAL, Row, Scene
 from tests.support.api import Manifest, Reply, ref
 from tests.support.policies import refused

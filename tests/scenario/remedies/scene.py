@@ -11,9 +11,9 @@ from typing import Any, NamedTuple
 
 from click.testing import CliRunner, Result
 
-from apis.meta import CONFIRM_PRUNE, PROTECTED
-from apis.reasons import Reason
-from manager.cli.commands import main
+from copyhold.apis.meta import CONFIRM_PRUNE, PROTECTED
+from copyhold.apis.reasons import Reason
+from copyhold.manager.cli.commands import main
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.stage import GROUP, RBAC, Stage, config_map

@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 
-from apis.problems import Forbidden
-from manager.kube.permissions import REVIEWS
-from policy.platforms import PRESETS
+from copyhold.apis.problems import Forbidden
+from copyhold.manager.kube.permissions import REVIEWS
+from copyhold.policy.platforms import PRESETS
 from tests.scenario.remedies.rows import X, in_a
 from tests.scenario.remedies.scene import Scene
 from tests.support.stage import Stage, config_map, group

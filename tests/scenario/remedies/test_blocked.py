@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from apis.intent import Identity
-from apis.meta import MANAGED
-from manager.kube.errors import RequestInfo, problem
-from policy.account import Accounts
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import MANAGED
+from copyhold.manager.kube.errors import RequestInfo, problem
+from copyhold.policy.account import Accounts
 from tests.scenario.remedies.commands import Run, run
 from tests.scenario.remedies.records import delete_as_advised, lose_a_target_record
 from tests.scenario.remedies.rows import X, Y, in_a
@@ -53,7 +53,7 @@ def test_advice_works_for_a_service_account_in_a_reserved_namespace(stage: Stage
 
 def without_inventory(scene: Scene, monkeypatch: pytest.MonkeyPatch) -> Manifest:
     """A Ready parent loses a TargetRecord. Returns its backup."""
-    monkeypatch.setattr("policy.inventory.layout.INLINE", 1)
+    monkeypatch.setattr("copyhold.policy.inventory.layout.INLINE", 1)
     scene.ready(group(X, Y))
     scene.keep(in_a(scene, X))
     return lose_a_target_record(scene.stage, scene.parent)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.meta import MANAGED
+from copyhold.apis.meta import MANAGED
 from tests.scenario.remedies.commands import Run, run
 from tests.scenario.remedies.rows import X, in_a
 from tests.scenario.remedies.scene import Scene

@@ -3,7 +3,7 @@
 import re
 from pathlib import Path
 
-from apis.reasons import Reason
+from copyhold.apis.reasons import Reason
 from tests.docs.pages import ROOT
 from tests.scenario.permits.remedy_rows import PERMIT_ROWS
 from tests.scenario.remedies.sentences import advice, quoted_by

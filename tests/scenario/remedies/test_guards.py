@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.meta import FINALIZER, GROUP, ORIGIN_PREFIX, TENANT_LABEL
+from copyhold.apis.meta import FINALIZER, GROUP, ORIGIN_PREFIX, TENANT_LABEL
 from tests.scenario.remedies.rows import X, in_a
 from tests.scenario.remedies.scene import Scene
 from tests.support.api import Manifest, ref

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from apis.meta import MANAGED, SUCCEEDS
+from copyhold.apis.meta import MANAGED, SUCCEEDS
 from tests.realserver.access import Access
 from tests.support.api import Manifest, eventually
 from tests.support.capsule import capsule_manager, capsule_tenant, member_namespace

@@ -6,7 +6,7 @@ import pytest
 import yaml
 from click.testing import CliRunner, Result
 
-from manager.cli.commands import main
+from copyhold.manager.cli.commands import main
 from tests.helm.assets import find
 from tests.support.api import ref
 from tests.support.helm import Helm

@@ -7,9 +7,9 @@ from typing import Any
 import click
 import pytest
 
-from apis.crd import crd
-from apis.kind import EVERY, kinds
-from manager.cli.commands import main
+from copyhold.apis.crd import crd
+from copyhold.apis.kind import EVERY, kinds
+from copyhold.manager.cli.commands import main
 from tests.scenario.remedies.sentences import sentences
 
 pytestmark = pytest.mark.e2e

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from manager.cli.commands import main
+from copyhold.manager.cli.commands import main
 from tests.realserver.access import Access
 from tests.scenario.remedies.rows import X, Y, in_a, only_a
 from tests.scenario.remedies.scene import GLOBAL, LOCAL, Scene

@@ -9,17 +9,17 @@ from typing import Any
 
 import pytest
 
-from apis.problems import Forbidden, Invalid
-from manager.admission import certificates, webhooks
-from manager.admission.policies import API_VERSION, MUTATING
-from manager.admission.serve import Serving, serving
-from manager.app.connect import endpoint
-from manager.client.install.installer import temporary_install
-from manager.embedded.cluster import Embedded
-from manager.kube.client import ApiCluster
-from manager.kube.resources import NAMESPACES
-from manager.transport.client import Client
-from manager.transport.pki import authority, issue
+from copyhold.apis.problems import Forbidden, Invalid
+from copyhold.manager.admission import certificates, webhooks
+from copyhold.manager.admission.policies import API_VERSION, MUTATING
+from copyhold.manager.admission.serve import Serving, serving
+from copyhold.manager.app.connect import endpoint
+from copyhold.manager.client.install.installer import temporary_install
+from copyhold.manager.embedded.cluster import Embedded
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.resources import NAMESPACES
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.pki import authority, issue
 from tests.support.api import ref
 from tests.support.manager.admission_server import serve
 from tests.support.stage import VERSION

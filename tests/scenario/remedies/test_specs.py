@@ -5,11 +5,11 @@ from typing import Any
 
 import pytest
 
-from apis.copyhold.globaltenantresource import KIND
-from apis.intent import Group
-from apis.problems import Invalid
-from manager.admission.specs import review_parent
-from policy.tenancy import tenancy
+from copyhold.apis.copyhold.globaltenantresource import KIND
+from copyhold.apis.intent import Group
+from copyhold.apis.problems import Invalid
+from copyhold.manager.admission.specs import review_parent
+from copyhold.policy.tenancy import tenancy
 from tests.support.api import Manifest, ref
 from tests.support.manager.spec_requests import request
 from tests.support.stage import VERSION, config_map, group

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from apis.reasons import Reason
+from copyhold.apis.reasons import Reason
 from tests.realserver.access import Access
 from tests.scenario.remedies.scene import LOCAL, Row, Scene, Terminal
 from tests.scenario.remedies.tables import ALL_ROWS

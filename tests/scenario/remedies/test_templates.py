@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 import yaml
 
-from apis.intent import Family, Identity
-from apis.meta import TENANT_LABEL
-from policy.account import Accounts
+from copyhold.apis.intent import Family, Identity
+from copyhold.apis.meta import TENANT_LABEL
+from copyhold.policy.account import Accounts
 from tests.realserver.access import Access
 from tests.support import templates
 from tests.support.api import Api, Manifest, ref

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner, Result
 
-from manager.cli.commands import main
+from copyhold.manager.cli.commands import main
 
 FAMILY = "--family stakater-v1"
 UID = "5c1f0f6e-7d0b-4a55-9c58-2f6f4f3b8a11"

@@ -2,7 +2,7 @@
 
 import re
 
-from apis.meta import CONFIRM_PRUNE, RBAC
+from copyhold.apis.meta import CONFIRM_PRUNE, RBAC
 from tests.support.api import eventually, ref
 from tests.support.stage import config_map
 

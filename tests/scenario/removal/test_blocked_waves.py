@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.meta import PAUSE_ROLLOUT
+from copyhold.apis.meta import PAUSE_ROLLOUT
 from tests.scenario.removal.manifests import binding, reports, subjects
 from tests.support.api import eventually
 from tests.support.rollouts import later, running, version
@@ -39,7 +39,7 @@ def test_the_waves_keep_their_order_and_their_interval(stage):
 
 
 def test_the_next_wave_needs_no_event(stage, monkeypatch):
-    monkeypatch.setattr("policy.rollout.blocked.MIN_INTERVAL", 0.05)
+    monkeypatch.setattr("copyhold.policy.rollout.blocked.MIN_INTERVAL", 0.05)
     fleet, _ = withdraw(stage)
     eventually(lambda: all(ended(stage, fleet)))
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.meta import MANAGED, ORPHANED
+from copyhold.apis.meta import MANAGED, ORPHANED
 from tests.scenario.removal.manifests import (
     DISPOSABLE,
     ORPHAN,

@@ -47,7 +47,7 @@ def test_a_false_condition_removes_people_and_adds_none(stage):
 @pytest.mark.e2e(but="policy0-policy.force")
 @pytest.mark.parametrize(("policy", "remedy"), [(OPEN, "policy.force"), (ONCE, "policy.condition")])
 def test_access_waits_and_is_reported_if_the_record_lacks_the_people(stage, monkeypatch, policy, remedy):
-    monkeypatch.setattr("policy.plan.subjects.MAX_RECORDED", 1)
+    monkeypatch.setattr("copyhold.policy.plan.subjects.MAX_RECORDED", 1)
     stage.manager(patience=0)
     parent, space = distribute(stage, group(binding("alice", "bob"), policy=policy))
     if policy == OPEN:

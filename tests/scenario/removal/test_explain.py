@@ -5,7 +5,7 @@ import json
 import pytest
 from click.testing import CliRunner
 
-from manager.cli.commands import main
+from copyhold.manager.cli.commands import main
 from tests.scenario.removal.manifests import CONFIRM, DISPOSABLE, ORPHAN, claim, distribute, namespace, once, reports
 from tests.support.stage import config_map, group
 from tests.support.user_plans import copies, viewer

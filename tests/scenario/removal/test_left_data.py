@@ -6,9 +6,9 @@ import shlex
 import pytest
 from click.testing import CliRunner
 
-from apis.meta import LEFT_BEHIND, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, PROTECTED, Ref
-from manager.cli.commands import main
-from manager.controller import gc
+from copyhold.apis.meta import LEFT_BEHIND, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, PROTECTED, Ref
+from copyhold.manager.cli.commands import main
+from copyhold.manager.controller import gc
 from tests.scenario.apply.user import User
 from tests.scenario.removal.manifests import (
     CONFIRM,
@@ -225,7 +225,7 @@ def test_a_tenant_cannot_keep_an_owner_reference_on_the_data_that_is_protected_a
 @pytest.mark.e2e
 @pytest.mark.essential
 def test_the_finalizer_of_one_tenant_does_not_keep_a_revert_from_the_others(stage, monkeypatch):
-    monkeypatch.setattr("manager.reconcile.pruning.finalize.FINALIZER_WAIT", 0.5)
+    monkeypatch.setattr("copyhold.manager.reconcile.pruning.finalize.FINALIZER_WAIT", 0.5)
     manager = stage.manager(patience=0)
     parent, blocking, other = distribute(stage, *GROUPS, count=2)
     pinned = [stage.read(each) for each in (config_map("a", namespace=blocking), binding(namespace=blocking))]

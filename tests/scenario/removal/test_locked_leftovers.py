@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from apis.meta import PROTECTED
+from copyhold.apis.meta import PROTECTED
 from tests.scenario.remedies.scene import GLOBAL, LOCAL, NAMESPACE_ADMIN, Scene, Terminal
 from tests.support.api import ref
 from tests.support.stage import group

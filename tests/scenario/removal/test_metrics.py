@@ -2,10 +2,10 @@
 
 from dataclasses import replace
 
-from apis.kind import NATIVE
-from manager.app.instrumentation import build_observer
-from manager.stakater.metrics import TemplateMetrics
-from manager.telemetry.metrics import SUBJECTS_BOUND, Metrics
+from copyhold.apis.kind import NATIVE
+from copyhold.manager.app.instrumentation import build_observer
+from copyhold.manager.stakater.metrics import TemplateMetrics
+from copyhold.manager.telemetry.metrics import SUBJECTS_BOUND, Metrics
 from tests.scenario.removal.manifests import binding, distribute
 from tests.support.api import eventually
 from tests.support.stage import group

@@ -2,8 +2,8 @@
 
 import pytest
 
-from apis.meta import RBAC
-from apis.problems import Forbidden
+from copyhold.apis.meta import RBAC
+from copyhold.apis.problems import Forbidden
 from tests.scenario.removal.manifests import REFUSED, binding, distribute, reports, subjects
 from tests.support.api import eventually
 from tests.support.faults import Faulty, fail

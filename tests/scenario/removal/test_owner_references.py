@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.problems import Unavailable
+from copyhold.apis.problems import Unavailable
 from tests.scenario.removal.manifests import CONFIRM, ORPHAN, binding, claim, confirm, distribute, exists, reports, subjects
 from tests.support.faults import Faulty, fail
 from tests.support.rollouts import later
@@ -48,7 +48,7 @@ def test_an_orphan_loses_only_its_references_to_targets_that_may_be_deleted(stag
 @pytest.mark.e2e(but="listed")
 @pytest.mark.parametrize("few", [0, 20], ids=["listed", "read by name"])
 def test_direct_and_indirect_owners_wait_for_the_confirmation_of_data(stage, monkeypatch, few):
-    monkeypatch.setattr("manager.reconcile.pruning.dependents.FEW_TARGETS", few)
+    monkeypatch.setattr("copyhold.manager.reconcile.pruning.dependents.FEW_TARGETS", few)
     stage.manager(patience=0)
     parent, space = distribute(stage, group(OWNER, binding("alice")), group(claim(), policy=CONFIRM))
     refer(stage, space, claim(), OWNER)

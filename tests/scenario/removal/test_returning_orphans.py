@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.meta import MANAGED, TENANT_LABEL
+from copyhold.apis.meta import MANAGED, TENANT_LABEL
 from tests.scenario.removal.manifests import ORPHAN, claim, distribute, exists, for_tenant, reports
 from tests.support.api import ref
 from tests.support.stage import config_map, group

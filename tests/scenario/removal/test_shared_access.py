@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.meta import TENANT_LABEL
+from copyhold.apis.meta import TENANT_LABEL
 from tests.support.api import ref
 from tests.support.item_rollouts import binding, users
 from tests.support.scenario.for_each import change, derived, distribute, each, fails_with, item

@@ -2,7 +2,7 @@
 
 import pytest
 
-from manager.controller import controller
+from copyhold.manager.controller import controller
 from tests.scenario.removal.manifests import binding, for_tenant, reports
 from tests.support.api import ref
 from tests.support.stage import group

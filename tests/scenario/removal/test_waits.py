@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.meta import LEFT_BEHIND, TENANT_LABEL
+from copyhold.apis.meta import LEFT_BEHIND, TENANT_LABEL
 from tests.scenario.removal.manifests import (
     CONFIRM,
     binding,
@@ -72,7 +72,7 @@ def test_a_renamed_immediate_copy_stays_until_the_wave_of_its_namespace(stage):
 
 @pytest.mark.e2e
 def test_a_second_confirmation_does_not_undo_the_first(stage, monkeypatch):
-    monkeypatch.setattr("policy.removal.budget.FLOOR", 1)
+    monkeypatch.setattr("copyhold.policy.removal.budget.FLOOR", 1)
     fleet, manager = running(stage, 3, version("1", config_map("a", {"v": "a"}), config_map("b", {"v": "b"})), batchSize=1)
     fleet.change(version("1"), interval="1h")
     confirm(stage, fleet.parent, "6 of 9")

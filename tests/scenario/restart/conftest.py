@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from manager.admission.sync import manifests as admission_policies
+from copyhold.manager.admission.sync import manifests as admission_policies
 from tests.support import stage as stages
 from tests.support.embedded import beside
 from tests.support.policies import ALLOWED, MANAGER_NAMESPACE, canary, obeyed

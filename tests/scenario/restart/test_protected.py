@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.meta import RESTART
+from copyhold.apis.meta import RESTART
 from tests.support.api import eventually, ref
 from tests.support.policies import refused
 from tests.support.rollouts import later

@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.meta import REQUEST_RECONCILE, RESTART
+from copyhold.apis.meta import REQUEST_RECONCILE, RESTART
 from tests.support.api import eventually, ref
 from tests.support.rollouts import CANARY, later
 from tests.support.rotation import RESTARTER, WAIT, Rotation, restart_annotations, user_of
@@ -187,7 +187,7 @@ def test_a_failed_restart_stops_no_wave_and_is_repeated(stage):
 
 @pytest.mark.e2e
 def test_too_many_labelled_workloads_fail_only_in_their_namespace(stage, monkeypatch):
-    monkeypatch.setattr("manager.reconcile.applying.restarts.MOST_BYTES", 50_000)
+    monkeypatch.setattr("copyhold.manager.reconcile.applying.restarts.MOST_BYTES", 50_000)
     stage.manager()
     fleet = Rotation(stage, 2)
     large = user_of("db", namespace=fleet.spaces[0], name="large")

@@ -6,8 +6,8 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from functools import partial
 
-from apis.intent import Identity
-from apis.meta import GROUP, TENANT_LABEL
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import GROUP, TENANT_LABEL
 from tests.scenario.permits.tampering import as_the_manager, look, says
 from tests.scenario.roles import table
 from tests.scenario.roles.scene import PROTECTED, Attempt, Scene, User

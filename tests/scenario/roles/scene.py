@@ -9,11 +9,11 @@ from typing import Any
 
 import pytest
 
-from apis.intent import Family, Identity
-from apis.meta import TENANT_LABEL
-from apis.stakater import V2_VERSION
-from apis.stakater import VERSION as V1_VERSION
-from policy.account import Accounts
+from copyhold.apis.intent import Family, Identity
+from copyhold.apis.meta import TENANT_LABEL
+from copyhold.apis.stakater import V2_VERSION
+from copyhold.apis.stakater import VERSION as V1_VERSION
+from copyhold.policy.account import Accounts
 from tests.scenario.roles.table import (
     ADMINISTRATOR,
     CONTROLLER,

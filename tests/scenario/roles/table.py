@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from apis.meta import GROUP
+from copyhold.apis.meta import GROUP
 from tests.support.api import Manifest
 from tests.support.templates import LEGACY, V1, V2
 

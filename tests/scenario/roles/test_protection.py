@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 
 import pytest
 
-from apis.meta import FAIL_SAFE_PREFIX, GROUP
+from copyhold.apis.meta import FAIL_SAFE_PREFIX, GROUP
 from tests.scenario.roles.attempts import TRANSITION, WRITE, foreign_namespace, named, requested
 from tests.scenario.roles.scene import PROTECTED, Attempt, Scene, User
 from tests.scenario.roles.table import (

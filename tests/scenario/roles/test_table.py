@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from apis.kind import EVERY, kinds, parents
+from copyhold.apis.kind import EVERY, kinds, parents
 from tests.scenario.roles.attempts import PROHIBITIONS
 from tests.scenario.roles.scene import Scene
 from tests.scenario.roles.table import KINDS, ROLES

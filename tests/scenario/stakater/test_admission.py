@@ -5,7 +5,7 @@ from collections.abc import Iterator
 import pytest
 import yaml
 
-from apis.stakater import V2_VERSION, VERSION
+from copyhold.apis.stakater import V2_VERSION, VERSION
 from tests.support.api import Manifest, Reply, eventually, ref
 from tests.support.stage import config_map
 from tests.support.template_webhook import TemplateWebhookServer, template_webhook

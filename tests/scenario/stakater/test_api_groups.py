@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
-from apis.intent import Family
-from apis.kind import parents
-from manager.render.helm.archives import Archive
-from manager.render.helm.charts import Charts
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import parents
+from copyhold.manager.render.helm.archives import Archive
+from copyhold.manager.render.helm.charts import Charts
 from tests.support.api import eventually, ref
 from tests.support.ownership import hold_of
 from tests.support.stage import config_map, group

@@ -4,10 +4,10 @@ from typing import Any
 
 import pytest
 
-from apis.intent import Family, Identity
-from apis.stakater import V2_VERSION
-from policy.account import Accounts
-from policy.stakater.v2labels import INSTANCE, INSTANCE_NAME, INSTANCE_NAMESPACE, INSTANCE_REF, INSTANCE_UID
+from copyhold.apis.intent import Family, Identity
+from copyhold.apis.stakater import V2_VERSION
+from copyhold.policy.account import Accounts
+from copyhold.policy.stakater.v2labels import INSTANCE, INSTANCE_NAME, INSTANCE_NAMESPACE, INSTANCE_REF, INSTANCE_UID
 from tests.support.api import Api, Manifest, ref
 from tests.support.ownership import GROUP
 from tests.support.stage import config_map

@@ -4,7 +4,7 @@ from ipaddress import ip_network
 
 import pytest
 
-from manager.render.helm.charts import Charts
+from copyhold.manager.render.helm.charts import Charts
 from tests.helm.assets import find
 from tests.support.api import ref
 from tests.support.charts import Answer, Registry, chart
@@ -45,7 +45,7 @@ def v2_instance(stage, url):
 @pytest.mark.soak(but="v1-False")
 @pytest.mark.parametrize(("api_group", "restarts"), [("v1", False), ("v1", True), ("v2", True)])
 def test_a_deleted_target_is_repaired_while_the_registry_answers_429(stage, forgetful, serve, monkeypatch, api_group, restarts):
-    monkeypatch.setattr("manager.stakater.generated.keeper.RETRY", 1.0)
+    monkeypatch.setattr("copyhold.manager.stakater.generated.keeper.RETRY", 1.0)
     registry = Limited()
     registry.add(chart())
     url = f"oci://127.0.0.1:{serve(registry).port}/team"

@@ -4,9 +4,9 @@ from pathlib import Path
 
 import pytest
 
-from apis.crd import crd
-from apis.kind import EVERY, kinds
-from policy.plan.ownership.restore import VELERO_LABEL
+from copyhold.apis.crd import crd
+from copyhold.apis.kind import EVERY, kinds
+from copyhold.policy.plan.ownership.restore import VELERO_LABEL
 from tests.compatibility.controller import controller, load
 from tests.compatibility.recordings import HERE
 from tests.realserver.access import Access

@@ -9,11 +9,11 @@ from typing import Any
 
 import pytest
 
-from apis.copyhold.globaltenantresource import KIND as GLOBAL
-from apis.kind import EVERY, Parent, kinds
-from manager.controller.controller import Controller
-from manager.permits.controller import leftovers
-from policy.plan.exception_hooks import exception_hooks_of
+from copyhold.apis.copyhold.globaltenantresource import KIND as GLOBAL
+from copyhold.apis.kind import EVERY, Parent, kinds
+from copyhold.manager.controller.controller import Controller
+from copyhold.manager.permits.controller import leftovers
+from copyhold.policy.plan.exception_hooks import exception_hooks_of
 from tests.realserver.access import Access
 from tests.support import templates
 from tests.support.crds import install_crds
@@ -63,9 +63,9 @@ def test_the_path_of_a_native_target_enters_neither_permits_nor_template_operato
     stage.gone(parent)
     running.call(stop_tracing)
     assert {
-        "manager.controller.handlers",
-        "policy.plan.decide",
-        "manager.reconcile.applying.executor",
-        "manager.reconcile.reporting.status",
+        "copyhold.manager.controller.handlers",
+        "copyhold.policy.plan.decide",
+        "copyhold.manager.reconcile.applying.executor",
+        "copyhold.manager.reconcile.reporting.status",
     } <= entered
     assert [name for name in entered - {__name__} if {"permits", "stakater"} & set(name.split("."))] == []

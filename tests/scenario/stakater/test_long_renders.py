@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from manager.controller import workers
+from copyhold.manager.controller import workers
 from tests.support.api import eventually
 from tests.support.rendering import Forwarder
 from tests.support.templates import TemplateStage

@@ -4,7 +4,7 @@ from functools import partial
 
 import pytest
 
-from apis.kind import EVERY, NATIVE, Kind, parents
+from copyhold.apis.kind import EVERY, NATIVE, Kind, parents
 from tests.support.api import Reply, eventually, ref
 from tests.support.policies import refused
 from tests.support.templates import TemplateStage

@@ -2,7 +2,7 @@
 
 import pytest
 
-from policy.memory import MIB
+from copyhold.policy.memory import MIB
 from tests.support.api import eventually
 from tests.support.stage import config_map
 from tests.support.v2 import settings

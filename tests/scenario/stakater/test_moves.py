@@ -5,8 +5,8 @@ from dataclasses import dataclass
 import pytest
 import yaml
 
-from apis.intent import Family
-from policy.account import Accounts
+from copyhold.apis.intent import Family
+from copyhold.policy.account import Accounts
 from tests.scenario.stakater.generated.database import Database
 from tests.support.api import Manifest, eventually, ref
 from tests.support.crds import conditions_of

@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 import yaml
 
-from apis.crd import crd
-from apis.kind import EVERY, NATIVE, kinds
-from apis.stakater import LEGACY, V1, V2, V2_VERSION, VERSION
+from copyhold.apis.crd import crd
+from copyhold.apis.kind import EVERY, NATIVE, kinds
+from copyhold.apis.stakater import LEGACY, V1, V2, V2_VERSION, VERSION
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.names import fresh
 from tests.support.ownership import marks

@@ -6,9 +6,9 @@ from dataclasses import replace
 import pytest
 import yaml
 
-from apis.intent import Family, Identity
-from apis.meta import MANAGED
-from policy.account import Accounts
+from copyhold.apis.intent import Family, Identity
+from copyhold.apis.meta import MANAGED
+from copyhold.policy.account import Accounts
 from tests.realserver.access import Access
 from tests.scenario.remedies.commands import Run, run
 from tests.scenario.remedies.records import delete_as_advised, lose_a_target_record

@@ -5,11 +5,11 @@ from functools import partial
 
 import pytest
 
-from apis.meta import PARENT_PREFIX, Key
-from manager.client.install.release import whoami
-from manager.client.install.uninstall import UninstallFailure, keep
-from manager.controller.controller import Controller
-from manager.controller.gc import release
+from copyhold.apis.meta import PARENT_PREFIX, Key
+from copyhold.manager.client.install.release import whoami
+from copyhold.manager.client.install.uninstall import UninstallFailure, keep
+from copyhold.manager.controller.controller import Controller
+from copyhold.manager.controller.gc import release
 from tests.realserver.access import Access
 from tests.support.api import Manifest, ref
 from tests.support.real import connect

@@ -4,14 +4,14 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from apis.intent import Family, Identity
-from apis.kind import EVERY
-from manager.cli.plan_sources import PlanSources
-from manager.client.apply.readers import UserView
-from manager.render.helm.archives import Archives, RepositoryUnreachable
-from manager.render.helm.binary import Programs
-from policy.account import Accounts
-from policy.settings import ControllerSettings
+from copyhold.apis.intent import Family, Identity
+from copyhold.apis.kind import EVERY
+from copyhold.manager.cli.plan_sources import PlanSources
+from copyhold.manager.client.apply.readers import UserView
+from copyhold.manager.render.helm.archives import Archives, RepositoryUnreachable
+from copyhold.manager.render.helm.binary import Programs
+from copyhold.policy.account import Accounts
+from copyhold.policy.settings import ControllerSettings
 from tests.scenario.apply.user import User, parent_of
 from tests.support.api import ref
 

@@ -8,10 +8,10 @@ from typing import Any
 import pytest
 import yaml
 
-from apis.problems import Forbidden
-from manager.controller import cache_sync
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Event, Resource
+from copyhold.apis.problems import Forbidden
+from copyhold.manager.controller import cache_sync
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Event, Resource
 from tests.support.api import Manifest, ref
 from tests.support.faults import Faulty, Once, fail
 from tests.support.lagging_watches import LaggingWatches

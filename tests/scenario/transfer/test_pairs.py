@@ -8,7 +8,7 @@ from itertools import pairwise
 
 import pytest
 
-from manager.render.pool import Renderer
+from copyhold.manager.render.pool import Renderer
 from tests.helm.assets import find
 from tests.scenario.transfer.comparison import as_stored
 from tests.scenario.transfer.manifests import ALWAYS, SOMETIMES, draw

@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from apis.meta import TAKEN_FROM
+from copyhold.apis.meta import TAKEN_FROM
 from tests.scenario.cases.reconciles import writes_of_another_look
 from tests.support.api import ref
 from tests.support.edits import OTHER, Edits, claim

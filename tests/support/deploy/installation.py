@@ -38,7 +38,7 @@ class Installation:
 
     def copyhold(self, command: str, *given: Manifest, code: int = 0) -> str:
         """Run `copyhold`, and return both of its outputs."""
-        return self._run([sys.executable, "-m", "manager.cli", *command.split()], given, code)
+        return self._run([sys.executable, "-m", "copyhold", *command.split()], given, code)
 
     def _run(self, words: list[str], given: tuple[Manifest, ...], code: int) -> str:
         variables = environment() | {"KUBECONFIG": str(self.access.kubeconfig(self.folder / "commands"))}

@@ -4,7 +4,6 @@ import json
 import os
 import shutil
 import subprocess
-import sys
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
@@ -12,6 +11,7 @@ from pathlib import Path
 from tests.deploy.image import variables
 from tests.realserver.access import Access
 from tests.support.api import Manifest, eventually, ref
+from tests.support.checkouts import copyhold_in
 from tests.support.process import ROOT, environment
 from tests.support.tether import tethered
 from tests.support.timeouts import scaled
@@ -42,7 +42,7 @@ class Pod:
         self._log = folder / f"{pod['serviceAccountName']}.log"
         with self._log.open("wb") as out:
             self.process = subprocess.Popen(
-                tethered(*_read_only_root(scratch), sys.executable, "-m", "manager.cli", *container["args"], *given),
+                tethered(*_read_only_root(scratch), *copyhold_in(source), *container["args"], *given),
                 cwd=source,
                 env=environment() | {"TMPDIR": str(scratch)} | variables(tmp=scratch),
                 stdin=subprocess.DEVNULL,

@@ -3,9 +3,9 @@
 from dataclasses import replace
 from pathlib import Path
 
-from apis.copyhold.duration import seconds
-from manager.client.examples.example import Example
-from manager.client.examples.script import ScriptStep
+from copyhold.apis.copyhold.duration import seconds
+from copyhold.manager.client.examples.example import Example
+from copyhold.manager.client.examples.script import ScriptStep
 from tests.support.timeouts import scaled
 
 FOLDERS = sorted(path.parent for path in (Path(__file__).parents[3] / "examples").glob("*/parent.yaml"))

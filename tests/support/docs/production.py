@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from apis.kind import kinds
+from copyhold.apis.kind import kinds
 from tests.deploy.conftest import helm as helm
 from tests.docs.console import Terminal
 from tests.realserver.access import Access

@@ -1,6 +1,6 @@
 """The parts of an installation, and a user whom their removal must not affect."""
 
-from apis.kind import kinds
+from copyhold.apis.kind import kinds
 from tests.support.api import Api, ref
 from tests.support.controller_rbac import NAMESPACE
 from tests.support.rbac import bind

@@ -5,11 +5,11 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 from typing import Any
 
-from apis.meta import Manifest
-from manager.admission.serve import Serving
-from manager.admission.serve import serve as served
-from manager.admission.webhooks import PERMITS, TEMPLATES, Place, Url
-from manager.kube.client import ApiCluster
+from copyhold.apis.meta import Manifest
+from copyhold.manager.admission.serve import Serving
+from copyhold.manager.admission.serve import serve as served
+from copyhold.manager.admission.webhooks import PERMITS, TEMPLATES, Place, Url
+from copyhold.manager.kube.client import ApiCluster
 
 
 async def allow(request: Manifest) -> Manifest:

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from apis.meta import GROUP
+from copyhold.apis.meta import GROUP
 from tests.manager.admission.actors import RBAC
 from tests.support.api import Api, Manifest, ref
 from tests.support.names import fresh

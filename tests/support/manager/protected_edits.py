@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 
-from apis.meta import ACCOUNT_PREFIX, PROTECTED, TARGET_PREFIX
+from copyhold.apis.meta import ACCOUNT_PREFIX, PROTECTED, TARGET_PREFIX
 from tests.manager.admission.actors import field_manager, title
 from tests.support.api import Api, Manifest, Reply, ref
 

@@ -1,6 +1,6 @@
 """Changes the labels of the namespace `copyhold-accounts`."""
 
-from apis.meta import ACCOUNTS_NAMESPACE
+from copyhold.apis.meta import ACCOUNTS_NAMESPACE
 from tests.support.api import Api, Reply, ref
 
 NAMESPACE = ref("v1", "Namespace", ACCOUNTS_NAMESPACE)

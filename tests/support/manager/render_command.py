@@ -2,7 +2,7 @@
 
 from click.testing import CliRunner, Result
 
-from manager.cli.commands import main
+from copyhold.manager.cli.commands import main
 
 NAMESPACE = "apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n---\n"
 PARENT = """apiVersion: copyhold.dev/v1alpha1

@@ -4,8 +4,8 @@ from typing import Any
 
 import orjson
 
-from manager.render import wire
-from manager.render.group import BatchVariables, compile_group, render_job
+from copyhold.manager.render import wire
+from copyhold.manager.render.group import BatchVariables, compile_group, render_job
 
 LIMITS = wire.WorkerLimits()
 NOW = "2026-01-01T00:00:00Z"

@@ -3,10 +3,10 @@
 from datetime import UTC, datetime
 from typing import Any
 
-from apis.meta import Manifest
-from apis.problems import Problem
-from manager.render import wire
-from manager.render.documents import Document
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Problem
+from copyhold.manager.render import wire
+from copyhold.manager.render.documents import Document
 
 NOW = datetime(2026, 1, 1, 12, tzinfo=UTC)
 LIMITS = wire.WorkerLimits(wall=60.0)  # so that valid jobs finish even on a busy machine

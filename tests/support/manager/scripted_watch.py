@@ -6,10 +6,10 @@ from collections.abc import AsyncIterator, Callable
 from dataclasses import dataclass, field
 from typing import Any
 
-from apis.meta import Manifest
-from apis.problems import Problem
-from manager.kube.interfaces import Event, Listing, Resource
-from manager.kube.watch import WatchState, follow
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Problem
+from copyhold.manager.kube.interfaces import Event, Listing, Resource
+from copyhold.manager.kube.watch import WatchState, follow
 from tests.support.timeouts import scaled
 
 CONFIG_MAP = Resource("", "v1", "ConfigMap", "configmaps", namespaced=True)

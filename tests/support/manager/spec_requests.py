@@ -1,6 +1,6 @@
 """Admission requests for the spec of a parent."""
 
-from apis.meta import GROUP, Manifest
+from copyhold.apis.meta import GROUP, Manifest
 
 
 def request(new: Manifest, old: Manifest | None = None) -> Manifest:

@@ -4,17 +4,17 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any, cast
 
-from apis.kind import Parent
-from apis.meta import GROUP, TENANT_LABEL, Key, Manifest
-from apis.record import Record
-from manager.controller.cache import Cache
-from manager.controller.queue import Queue
-from manager.controller.triggers import Triggers
-from manager.kube.interfaces import Cluster, Resource
-from manager.reconcile.last_plan import LastPlan
-from manager.reconcile.planning.index import TargetIndex
-from manager.reconcile.state import ParentState
-from manager.reconcile.storage.inventory import Inventory
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import GROUP, TENANT_LABEL, Key, Manifest
+from copyhold.apis.record import Record
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.controller.queue import Queue
+from copyhold.manager.controller.triggers import Triggers
+from copyhold.manager.kube.interfaces import Cluster, Resource
+from copyhold.manager.reconcile.last_plan import LastPlan
+from copyhold.manager.reconcile.planning.index import TargetIndex
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.storage.inventory import Inventory
 from tests.support.build import parent
 from tests.support.objects import Objects
 

@@ -6,8 +6,8 @@ from typing import Any
 
 from click.testing import CliRunner, Result
 
-from manager.cli.commands import main
-from manager.kube.client import ApiCluster
+from copyhold.manager.cli.commands import main
+from copyhold.manager.kube.client import ApiCluster
 from tests.realserver.access import Access
 from tests.support.real import connect
 

@@ -5,9 +5,9 @@ from typing import Any
 
 from click.testing import CliRunner, Result
 
-from apis.meta import Manifest
-from manager.cli.commands import main
-from policy.permits.audit.audit_event import CREDENTIAL, ISSUED_CREDENTIAL, REASON
+from copyhold.apis.meta import Manifest
+from copyhold.manager.cli.commands import main
+from copyhold.policy.permits.audit.audit_event import CREDENTIAL, ISSUED_CREDENTIAL, REASON
 from tests.support.permits import role_binding
 
 

@@ -4,11 +4,11 @@ from collections.abc import Callable
 from datetime import timedelta
 from typing import Any
 
-from policy.permits.notifications.chat import chat_lines
-from policy.permits.notifications.notification import Notification
-from policy.permits.notifications.slack import slack_message
-from policy.permits.notifications.summary import summarize
-from policy.permits.phases import manager_steps
+from copyhold.policy.permits.notifications.chat import chat_lines
+from copyhold.policy.permits.notifications.notification import Notification
+from copyhold.policy.permits.notifications.slack import slack_message
+from copyhold.policy.permits.notifications.summary import summarize
+from copyhold.policy.permits.phases import manager_steps
 from tests.manager.permits.lifecycle import ALICE, BOB, CAROL, MALLORY, Life, snapshot
 
 

@@ -2,7 +2,7 @@
 
 import json
 
-from apis.meta import Manifest
+from copyhold.apis.meta import Manifest
 from tests.manager.permits.lifecycle import Life
 from tests.support.permit.activity import BEGUN, EXPIRED, at
 from tests.support.permits import role_binding

@@ -1,6 +1,6 @@
 """A permit whose role has grown."""
 
-from policy.permits.permissions.widening import widen
+from copyhold.policy.permits.permissions.widening import widen
 from tests.manager.permits.lifecycle import GRANT, Life
 
 

@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-from manager.controller import temporary
-from manager.permits.controller import leftovers
+from copyhold.manager.controller import temporary
+from copyhold.manager.permits.controller import leftovers
 from tests.scenario.permits.actions import given
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import RunningController

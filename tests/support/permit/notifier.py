@@ -6,14 +6,14 @@ from typing import Any
 
 import pytest
 
-from apis.copyhold.resourcepermit import KIND
-from apis.kind import Parent
-from manager.controller.cache import Cache
-from manager.kube.client import ApiCluster
-from manager.permits.notifications.notifier import CURSOR, Notifier
-from manager.permits.signing.keys import Keyring
-from manager.telemetry.metrics import Metrics
-from manager.transport.client import Client
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.kind import Parent
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.permits.notifications.notifier import CURSOR, Notifier
+from copyhold.manager.permits.signing.keys import Keyring
+from copyhold.manager.telemetry.metrics import Metrics
+from copyhold.manager.transport.client import Client
 from tests.manager.permits.lifecycle import Life
 from tests.realserver.access import Access
 from tests.support.api import Api, ref

@@ -2,8 +2,8 @@
 
 from typing import Any
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
 from tests.policy.permits.build import PODS, in_phase, permit, snapshot
 
 

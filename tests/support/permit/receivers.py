@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-from manager.permits.notifications.outbox import RECEIVER_LABEL
-from manager.permits.status import place_of
+from copyhold.manager.permits.notifications.outbox import RECEIVER_LABEL
+from copyhold.manager.permits.status import place_of
 from tests.support.api import Manifest, eventually
 from tests.support.controller import RunningController
 from tests.support.controller_rbac import NAMESPACE

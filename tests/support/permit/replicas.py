@@ -5,7 +5,7 @@ from contextlib import ExitStack
 
 import pytest
 
-from apis.copyhold.resourcepermit import KIND
+from copyhold.apis.copyhold.resourcepermit import KIND
 from tests.support.api import Manifest, eventually, ref
 from tests.support.names import fresh
 from tests.support.permits import LOCAL

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from apis.meta import Manifest
+from copyhold.apis.meta import Manifest
 
 CAROL = {"name": "carol", "type": "User"}
 

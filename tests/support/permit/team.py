@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from apis.copyhold.resourcepermit import TRANSITION
+from copyhold.apis.copyhold.resourcepermit import TRANSITION
 from tests.support.api import Manifest, Reply
 from tests.support.permits import Permits
 

@@ -1,8 +1,8 @@
 """Bindings of people, for the tests of withdrawn access."""
 
-from apis.meta import RBAC
-from apis.record import PendingChange
-from policy.plan.subjects import Person
+from copyhold.apis.meta import RBAC
+from copyhold.apis.record import PendingChange
+from copyhold.policy.plan.subjects import Person
 from tests.support.build import record, want
 from tests.support.pruning import ENDED
 

@@ -1,6 +1,6 @@
 """The removal of a target with data."""
 
-from policy.plan.decide import decide
+from copyhold.policy.plan.decide import decide
 from tests.support.build import OWNER, hold, item, live, want
 
 CLAIM = want("data", kind="PersistentVolumeClaim")

@@ -2,12 +2,12 @@
 
 from datetime import UTC, datetime, timedelta
 
-from apis.kind import Parent, find
-from apis.meta import GROUP, PAUSE_ROLLOUT, Ref
-from apis.reasons import Reason
-from apis.record import Record
-from policy.inventory.items import status_items
-from policy.kube.timestamps import format_time
+from copyhold.apis.kind import Parent, find
+from copyhold.apis.meta import GROUP, PAUSE_ROLLOUT, Ref
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.policy.inventory.items import status_items
+from copyhold.policy.kube.timestamps import format_time
 from tests.support.stage import VERSION, config_map, group
 
 NOW = datetime(2026, 1, 1, 12, tzinfo=UTC)

@@ -1,8 +1,8 @@
 """An intent with `forEach`, and the targets that its failures keep."""
 
-from apis.intent import Group, Intent, Query, Scope, ScopeKind
-from policy.plan.producers.doubt import Failures
-from policy.tenancy import Tenancy
+from copyhold.apis.intent import Group, Intent, Query, Scope, ScopeKind
+from copyhold.policy.plan.producers.doubt import Failures
+from copyhold.policy.tenancy import Tenancy
 
 
 def group(**metadata):

@@ -1,7 +1,7 @@
 """Builds a group that selects namespaces by name."""
 
-from apis.intent import Group, NameFilter
-from apis.selector import Selector
+from copyhold.apis.intent import Group, NameFilter
+from copyhold.apis.selector import Selector
 
 
 def named(*include: str, exclude: tuple[str, ...] = (), selector: Selector | None = None) -> Group:

@@ -1,8 +1,8 @@
 """Inputs for the guards against a wrong removal."""
 
-from policy.plan.decide import decide
-from policy.plan.order import Plan
-from policy.record_index import RecordIndex
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.record_index import RecordIndex
 from tests.support.build import OWNER, hold, item, live, parent
 from tests.support.evidence import after_gates
 from tests.support.pruning import ENDED

@@ -3,9 +3,9 @@
 from dataclasses import replace
 from datetime import timedelta
 
-from policy.rollout.advance import Evidence, Unready, advance
-from policy.rollout.progress import Phase, Progress, Requests
-from policy.rollout.waves import Fleet
+from copyhold.policy.rollout.advance import Evidence, Unready, advance
+from copyhold.policy.rollout.progress import Phase, Progress, Requests
+from copyhold.policy.rollout.waves import Fleet
 from tests.policy.rollout.world import CANARY, LABELS, START, edited
 
 ALL = "".join(LABELS)

@@ -2,9 +2,9 @@
 
 from dataclasses import replace
 
-from policy.ssa.field_sets import as_tree, fields_of, readable
-from policy.ssa.fields import steps
-from policy.ssa.ownership import entry_of
+from copyhold.policy.ssa.field_sets import as_tree, fields_of, readable
+from copyhold.policy.ssa.fields import steps
+from copyhold.policy.ssa.ownership import entry_of
 from tests.support.api import ref
 from tests.support.build import MANAGER, entry, want
 

@@ -2,10 +2,10 @@
 
 from typing import Any
 
-from apis.intent import Intent, Scope, ScopeKind
-from apis.meta import TENANT_LABEL, Manifest
-from apis.selector import Selector
-from policy.tenancy import tenancy
+from copyhold.apis.intent import Intent, Scope, ScopeKind
+from copyhold.apis.meta import TENANT_LABEL, Manifest
+from copyhold.apis.selector import Selector
+from copyhold.policy.tenancy import tenancy
 
 EARLY, LATE = "2026-01-01T00:00:00Z", "2026-02-01T00:00:00Z"
 GOING: dict[str, Any] = {"deletionTimestamp": LATE}

@@ -2,9 +2,9 @@
 
 import pytest
 
-from apis.meta import Ref
-from policy.rbac.generated import FINALIZER, KEEP_ANNOTATIONS
-from policy.rbac.prune_roles import is_prune_role
+from copyhold.apis.meta import Ref
+from copyhold.policy.rbac.generated import FINALIZER, KEEP_ANNOTATIONS
+from copyhold.policy.rbac.prune_roles import is_prune_role
 from tests.support.api import eventually, ref
 from tests.support.printed_rbac import apply_printed, printed_rbac
 from tests.support.stage import VERSION
@@ -50,7 +50,7 @@ def ends(stage, manager, *objects):
 
 @pytest.fixture(autouse=True)
 def quick_checks(monkeypatch):
-    monkeypatch.setattr("manager.controller.generated_roles.NEEDED_DELAY", 0.1)
+    monkeypatch.setattr("copyhold.manager.controller.generated_roles.NEEDED_DELAY", 0.1)
 
 
 def prune_roles(printed):

@@ -2,8 +2,8 @@
 
 from urllib.parse import parse_qs
 
-from policy.election.leases import SHARDS
-from policy.election.membership import shard_of
+from copyhold.policy.election.leases import SHARDS
+from copyhold.policy.election.membership import shard_of
 from tests.support.api import Manifest
 from tests.support.process import Place
 from tests.support.proxy import Proxy

@@ -6,7 +6,7 @@ from time import monotonic
 
 from anyio.from_thread import start_blocking_portal
 
-from manager.app.inprocess import rest
+from copyhold.manager.app.inprocess import rest
 from tests.compatibility.features.record import (
     SPACES,
 )

@@ -2,7 +2,7 @@
 
 import yaml
 
-from apis.instance_keys import HELM_RESOURCE_POLICY
+from copyhold.apis.instance_keys import HELM_RESOURCE_POLICY
 from tests.scenario.cases import widgets
 from tests.support.api import ref
 from tests.support.charts import Repository, chart

@@ -6,8 +6,8 @@ The time and random bytes come from the execution's `CallContext` (for private k
 from types import MappingProxyType
 from typing import Final
 
-from manager.render.gotemplate.function import Functions
-from manager.render.gotemplate.sprig import (
+from copyhold.manager.render.gotemplate.function import Functions
+from copyhold.manager.render.gotemplate.sprig import (
     certificates,
     ciphers,
     dates,

@@ -8,14 +8,14 @@ from contextlib import contextmanager
 from datetime import UTC, timedelta
 from typing import TYPE_CHECKING, Any, ClassVar, Final
 
-from apis.values import value_class
-from manager.render.gotemplate.errors import CallError
-from manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
-from manager.render.gotemplate.sprig import keys
-from manager.render.gotemplate.sprig.objects import JsonObject
-from manager.render.gotemplate.sprig.table import INT, STRING
-from manager.render.gotemplate.value import LIST, encoded, string, text
-from policy.kube import go_base64
+from copyhold.apis.values import value_class
+from copyhold.manager.render.gotemplate.errors import CallError
+from copyhold.manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
+from copyhold.manager.render.gotemplate.sprig import keys
+from copyhold.manager.render.gotemplate.sprig.objects import JsonObject
+from copyhold.manager.render.gotemplate.sprig.table import INT, STRING
+from copyhold.manager.render.gotemplate.value import LIST, encoded, string, text
+from copyhold.policy.kube import go_base64
 
 if TYPE_CHECKING:
     from cryptography import x509

@@ -9,13 +9,13 @@ import zlib
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final
 
-from manager.render.gotemplate.bounds import ExecutionBudget
-from manager.render.gotemplate.errors import CallError
-from manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
-from manager.render.gotemplate.sprig.encoding import decode64
-from manager.render.gotemplate.sprig.table import STRING, UINT32, growing, plain
-from manager.render.gotemplate.value import encoded, string
-from policy.kube import go_base64
+from copyhold.manager.render.gotemplate.bounds import ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import CallError
+from copyhold.manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
+from copyhold.manager.render.gotemplate.sprig.encoding import decode64
+from copyhold.manager.render.gotemplate.sprig.table import STRING, UINT32, growing, plain
+from copyhold.manager.render.gotemplate.value import encoded, string
+from copyhold.policy.kube import go_base64
 
 if TYPE_CHECKING:
     from cryptography.hazmat.primitives.ciphers import Cipher, modes

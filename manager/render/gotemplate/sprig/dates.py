@@ -4,15 +4,15 @@ from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
 from typing import Any, Final
 
-from apis import go_duration
-from manager.render.gotemplate.errors import CallError, Exceeded
-from manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
-from manager.render.gotemplate.sprig import layouts, readings
-from manager.render.gotemplate.sprig.moments import ZERO, Moment
-from manager.render.gotemplate.sprig.numbers import parsed, wrapped
-from manager.render.gotemplate.sprig.table import STRING, TIME, plain, slow
-from manager.render.gotemplate.sprig.times import Time
-from manager.render.gotemplate.value import ANY, Int32, Int64
+from copyhold.apis import go_duration
+from copyhold.manager.render.gotemplate.errors import CallError, Exceeded
+from copyhold.manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
+from copyhold.manager.render.gotemplate.sprig import layouts, readings
+from copyhold.manager.render.gotemplate.sprig.moments import ZERO, Moment
+from copyhold.manager.render.gotemplate.sprig.numbers import parsed, wrapped
+from copyhold.manager.render.gotemplate.sprig.table import STRING, TIME, plain, slow
+from copyhold.manager.render.gotemplate.sprig.times import Time
+from copyhold.manager.render.gotemplate.value import ANY, Int32, Int64
 
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
 _LONGEST: Final = 1024

@@ -3,10 +3,10 @@
 from collections.abc import Callable
 from typing import Any, NoReturn
 
-from manager.render.gotemplate.errors import CallError
-from manager.render.gotemplate.function import Functions
-from manager.render.gotemplate.sprig.table import BOOL, STRING, instant, plain
-from manager.render.gotemplate.value import ANY, gotype, kind, truth
+from copyhold.manager.render.gotemplate.errors import CallError
+from copyhold.manager.render.gotemplate.function import Functions
+from copyhold.manager.render.gotemplate.sprig.table import BOOL, STRING, instant, plain
+from copyhold.manager.render.gotemplate.value import ANY, gotype, kind, truth
 
 
 def empty(value: Any) -> bool:

@@ -3,12 +3,12 @@
 from collections.abc import Callable
 from typing import Any
 
-from manager.render.gotemplate.bounds import NESTED, ExecutionBudget
-from manager.render.gotemplate.errors import CallError, Exceeded
-from manager.render.gotemplate.function import Functions, TemplateFunction
-from manager.render.gotemplate.sprig.equality import copied
-from manager.render.gotemplate.sprig.table import STRING, growing, instant, plain, words
-from manager.render.gotemplate.value import ANY, DICT, gotype, is_nil, strings, truth
+from copyhold.manager.render.gotemplate.bounds import NESTED, ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import CallError, Exceeded
+from copyhold.manager.render.gotemplate.function import Functions, TemplateFunction
+from copyhold.manager.render.gotemplate.sprig.equality import copied
+from copyhold.manager.render.gotemplate.sprig.table import STRING, growing, instant, plain, words
+from copyhold.manager.render.gotemplate.value import ANY, DICT, gotype, is_nil, strings, truth
 
 Entries = dict[str, Any]
 

@@ -3,11 +3,11 @@
 import base64
 from typing import Final
 
-from manager.render.gotemplate.bounds import ExecutionBudget
-from manager.render.gotemplate.function import Functions
-from manager.render.gotemplate.sprig.table import STRING, growing, plain
-from manager.render.gotemplate.value import encoded, string
-from policy.kube import go_base64
+from copyhold.manager.render.gotemplate.bounds import ExecutionBudget
+from copyhold.manager.render.gotemplate.function import Functions
+from copyhold.manager.render.gotemplate.sprig.table import STRING, growing, plain
+from copyhold.manager.render.gotemplate.value import encoded, string
+from copyhold.policy.kube import go_base64
 
 _LETTERS32: Final = frozenset(b"ABCDEFGHIJKLMNOPQRSTUVWXYZ234567")
 _PAD: Final = ord("=")

@@ -3,9 +3,9 @@
 from collections.abc import Iterable
 from typing import Any
 
-from manager.render.gotemplate.bounds import NESTED, ExecutionBudget
-from manager.render.gotemplate.errors import CallError, Exceeded
-from manager.render.gotemplate.value import Map, Slice, element, gotype, is_nil
+from copyhold.manager.render.gotemplate.bounds import NESTED, ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import CallError, Exceeded
+from copyhold.manager.render.gotemplate.value import Map, Slice, element, gotype, is_nil
 
 
 def same(budget: ExecutionBudget, left: Any, right: Any) -> bool:

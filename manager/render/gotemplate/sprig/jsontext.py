@@ -6,13 +6,13 @@ import re
 from collections.abc import Callable, Iterator
 from typing import Any, Final, NoReturn
 
-from manager.render.gotemplate.bounds import LONGEST, NESTED, ExecutionBudget
-from manager.render.gotemplate.errors import CallError, Exceeded
-from manager.render.gotemplate.function import Functions
-from manager.render.gotemplate.sprig.objects import JsonObject
-from manager.render.gotemplate.sprig.table import STRING, growing
-from manager.render.gotemplate.value import ANY, decoded, gotype, is_nil, shortest
-from policy.kube.go_json import fault
+from copyhold.manager.render.gotemplate.bounds import LONGEST, NESTED, ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import CallError, Exceeded
+from copyhold.manager.render.gotemplate.function import Functions
+from copyhold.manager.render.gotemplate.sprig.objects import JsonObject
+from copyhold.manager.render.gotemplate.sprig.table import STRING, growing
+from copyhold.manager.render.gotemplate.value import ANY, decoded, gotype, is_nil, shortest
+from copyhold.policy.kube.go_json import fault
 
 _PLAIN: Final = re.compile(r'[\x00-\x1f"\\\u2028\u2029\udc80-\udcff]')
 _HTML: Final = re.compile(r'[\x00-\x1f"\\\u2028\u2029\udc80-\udcff<>&]')

@@ -10,10 +10,10 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Final
 
-from manager.render.gotemplate.errors import CallError, Exceeded
-from manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
-from manager.render.gotemplate.sprig.table import STRING
-from manager.render.gotemplate.value import encoded
+from copyhold.manager.render.gotemplate.errors import CallError, Exceeded
+from copyhold.manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
+from copyhold.manager.render.gotemplate.sprig.table import STRING
+from copyhold.manager.render.gotemplate.value import encoded
 
 if TYPE_CHECKING:
     from cryptography.hazmat.primitives.asymmetric.ec import EllipticCurvePrivateKey

@@ -3,8 +3,8 @@
 import re
 from collections.abc import Callable, Iterator
 
-from apis.values import value_class
-from manager.render.gotemplate.sprig.moments import MONTHS, WEEKDAYS, Moment
+from copyhold.apis.values import value_class
+from copyhold.manager.render.gotemplate.sprig.moments import MONTHS, WEEKDAYS, Moment
 
 _PIECE = re.compile(
     r"January|Jan(?![a-z])|Monday|Mon(?![a-z])|MST|002|0[1-6]|15|1|2006|__2|_2(?!006)|2|3|4|5|PM|pm"

@@ -4,13 +4,13 @@ import math
 from collections.abc import Callable
 from typing import Any
 
-from manager.render.gotemplate.bounds import ExecutionBudget
-from manager.render.gotemplate.errors import CallError
-from manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
-from manager.render.gotemplate.sprig.equality import contained, same
-from manager.render.gotemplate.sprig.numbers import to_integer
-from manager.render.gotemplate.sprig.table import INT, NIL_POINTER, growing, instant, plain
-from manager.render.gotemplate.value import ANY, LIST, Slice, element, kind, truth
+from copyhold.manager.render.gotemplate.bounds import ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import CallError
+from copyhold.manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
+from copyhold.manager.render.gotemplate.sprig.equality import contained, same
+from copyhold.manager.render.gotemplate.sprig.numbers import to_integer
+from copyhold.manager.render.gotemplate.sprig.table import INT, NIL_POINTER, growing, instant, plain
+from copyhold.manager.render.gotemplate.value import ANY, LIST, Slice, element, kind, truth
 
 Items = list[Any]
 

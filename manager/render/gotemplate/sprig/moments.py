@@ -4,7 +4,7 @@ from datetime import UTC, datetime
 from functools import lru_cache
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
-from apis.values import value_class
+from copyhold.apis.values import value_class
 
 DAY = 86_400
 MONTHS = (

@@ -8,13 +8,13 @@ from fractions import Fraction
 from functools import reduce
 from typing import Any, Final
 
-from manager.render.gotemplate.bounds import ExecutionBudget
-from manager.render.gotemplate.errors import CallError, Exceeded
-from manager.render.gotemplate.function import Functions
-from manager.render.gotemplate.numbers import float64
-from manager.render.gotemplate.sprig.table import FLOAT, INT, STRING, growing, plain, words
-from manager.render.gotemplate.sprig.times import GoDuration
-from manager.render.gotemplate.value import ANY, Int64, Slice
+from copyhold.manager.render.gotemplate.bounds import ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import CallError, Exceeded
+from copyhold.manager.render.gotemplate.function import Functions
+from copyhold.manager.render.gotemplate.numbers import float64
+from copyhold.manager.render.gotemplate.sprig.table import FLOAT, INT, STRING, growing, plain, words
+from copyhold.manager.render.gotemplate.sprig.times import GoDuration
+from copyhold.manager.render.gotemplate.value import ANY, Int64, Slice
 
 LARGEST: Final = (1 << 63) - 1
 SMALLEST: Final = -(1 << 63)

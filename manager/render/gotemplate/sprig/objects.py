@@ -3,7 +3,7 @@
 from abc import abstractmethod
 from typing import Any
 
-from manager.render.gotemplate.value import Object
+from copyhold.manager.render.gotemplate.value import Object
 
 
 class JsonObject(Object):

@@ -3,9 +3,9 @@
 import base64
 from typing import Final
 
-from manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
-from manager.render.gotemplate.sprig.table import STRING
-from manager.render.gotemplate.value import encoded
+from copyhold.manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
+from copyhold.manager.render.gotemplate.sprig.table import STRING
+from copyhold.manager.render.gotemplate.value import encoded
 
 _COST: Final = b"10"
 _LONGEST: Final = 72  # bytes

@@ -3,8 +3,8 @@
 import posixpath
 import re
 
-from manager.render.gotemplate.function import Functions
-from manager.render.gotemplate.sprig.table import STRING, plain
+from copyhold.manager.render.gotemplate.function import Functions
+from copyhold.manager.render.gotemplate.sprig.table import STRING, plain
 
 
 def clean(path: str) -> str:

@@ -6,10 +6,10 @@ import uuid
 from collections.abc import Callable
 from typing import Final
 
-from manager.render.gotemplate.errors import CallError
-from manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
-from manager.render.gotemplate.sprig.letters import runes
-from manager.render.gotemplate.sprig.table import INT, STRING
+from copyhold.manager.render.gotemplate.errors import CallError
+from copyhold.manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
+from copyhold.manager.render.gotemplate.sprig.letters import runes
+from copyhold.manager.render.gotemplate.sprig.table import INT, STRING
 
 _ASCII: Final = "".join(map(chr, range(32, 127)))
 

@@ -5,10 +5,10 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Final
 
-from apis.go_duration import quoted
-from manager.render.gotemplate.sprig import moments
-from manager.render.gotemplate.sprig.layouts import Piece, pieces
-from manager.render.gotemplate.sprig.moments import MONTHS, WEEKDAYS, Moment
+from copyhold.apis.go_duration import quoted
+from copyhold.manager.render.gotemplate.sprig import moments
+from copyhold.manager.render.gotemplate.sprig.layouts import Piece, pieces
+from copyhold.manager.render.gotemplate.sprig.moments import MONTHS, WEEKDAYS, Moment
 
 _OFFSETS: Final = {
     "07": re.compile(r"([+-])([0-9]{2})"),

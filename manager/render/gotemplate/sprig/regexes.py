@@ -5,13 +5,13 @@ from collections.abc import Callable, Iterator
 from functools import lru_cache
 from typing import Any, Final
 
-from apis.values import value_class
-from manager.render.gotemplate.bounds import LONGEST, ExecutionBudget
-from manager.render.gotemplate.errors import CallError
-from manager.render.gotemplate.function import Functions, TemplateFunction
-from manager.render.gotemplate.quote import quote, raw_quotable
-from manager.render.gotemplate.sprig.table import INT, STRING, growing
-from manager.render.gotemplate.value import Slice, encoded, string, strings
+from copyhold.apis.values import value_class
+from copyhold.manager.render.gotemplate.bounds import LONGEST, ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import CallError
+from copyhold.manager.render.gotemplate.function import Functions, TemplateFunction
+from copyhold.manager.render.gotemplate.quote import quote, raw_quotable
+from copyhold.manager.render.gotemplate.sprig.table import INT, STRING, growing
+from copyhold.manager.render.gotemplate.value import Slice, encoded, string, strings
 
 MEMORY: Final = 4 << 20  # bytes that one compiled pattern may take: `[\\pL\\pN]{1,63}` takes more than one MiB
 KEPT: Final = 32  # the size of the pattern cache

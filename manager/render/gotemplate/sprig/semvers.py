@@ -3,15 +3,15 @@
 from collections.abc import Callable
 from typing import Any, ClassVar, Final
 
-from apis.values import value_class
-from manager.render import versions
-from manager.render.gotemplate.bounds import ExecutionBudget
-from manager.render.gotemplate.errors import CallError, Exceeded
-from manager.render.gotemplate.function import Functions, TemplateFunction
-from manager.render.gotemplate.sprig.objects import JsonObject
-from manager.render.gotemplate.sprig.table import NIL_POINTER, STRING, growing, method
-from manager.render.gotemplate.value import Uint64
-from manager.render.versions import Version
+from copyhold.apis.values import value_class
+from copyhold.manager.render import versions
+from copyhold.manager.render.gotemplate.bounds import ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import CallError, Exceeded
+from copyhold.manager.render.gotemplate.function import Functions, TemplateFunction
+from copyhold.manager.render.gotemplate.sprig.objects import JsonObject
+from copyhold.manager.render.gotemplate.sprig.table import NIL_POINTER, STRING, growing, method
+from copyhold.manager.render.gotemplate.value import Uint64
+from copyhold.manager.render.versions import Version
 
 LONGEST = 1024  # the maximum length of a version or a constraint
 _POINTER: Final = "*semver.Version"

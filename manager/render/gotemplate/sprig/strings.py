@@ -2,14 +2,14 @@
 
 from typing import Any
 
-from manager.render.gotemplate.bounds import ExecutionBudget
-from manager.render.gotemplate.errors import CallError
-from manager.render.gotemplate.function import Functions
-from manager.render.gotemplate.quote import quote as literal
-from manager.render.gotemplate.sprig import letters
-from manager.render.gotemplate.sprig.table import INT, STRING, growing, plain, slow, words
-from manager.render.gotemplate.sprig.wording import WORDING
-from manager.render.gotemplate.value import ANY, STRINGS, Map, Slice, encoded, gotype, string, strings
+from copyhold.manager.render.gotemplate.bounds import ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import CallError
+from copyhold.manager.render.gotemplate.function import Functions
+from copyhold.manager.render.gotemplate.quote import quote as literal
+from copyhold.manager.render.gotemplate.sprig import letters
+from copyhold.manager.render.gotemplate.sprig.table import INT, STRING, growing, plain, slow, words
+from copyhold.manager.render.gotemplate.sprig.wording import WORDING
+from copyhold.manager.render.gotemplate.value import ANY, STRINGS, Map, Slice, encoded, gotype, string, strings
 
 
 def title(text: str) -> str:

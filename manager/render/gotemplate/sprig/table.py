@@ -3,10 +3,10 @@
 from collections.abc import Callable
 from typing import Any, Final
 
-from manager.render.gotemplate.bounds import ExecutionBudget
-from manager.render.gotemplate.function import CallContext, TemplateFunction
-from manager.render.gotemplate.value import Named
-from manager.render.gotemplate.value import text as printed
+from copyhold.manager.render.gotemplate.bounds import ExecutionBudget
+from copyhold.manager.render.gotemplate.function import CallContext, TemplateFunction
+from copyhold.manager.render.gotemplate.value import Named
+from copyhold.manager.render.gotemplate.value import text as printed
 
 STRING: Final = "string"
 INT: Final = "int"

@@ -3,14 +3,14 @@
 from collections.abc import Callable
 from typing import Any, ClassVar, Final
 
-from apis import go_duration
-from apis.values import value_class
-from manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
-from manager.render.gotemplate.sprig import layouts
-from manager.render.gotemplate.sprig.moments import MONTHS, WEEKDAYS, ZERO, Moment
-from manager.render.gotemplate.sprig.objects import JsonObject
-from manager.render.gotemplate.sprig.table import INT, STRING, TIME, method
-from manager.render.gotemplate.value import Int64, NamedInt
+from copyhold.apis import go_duration
+from copyhold.apis.values import value_class
+from copyhold.manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
+from copyhold.manager.render.gotemplate.sprig import layouts
+from copyhold.manager.render.gotemplate.sprig.moments import MONTHS, WEEKDAYS, ZERO, Moment
+from copyhold.manager.render.gotemplate.sprig.objects import JsonObject
+from copyhold.manager.render.gotemplate.sprig.table import INT, STRING, TIME, method
+from copyhold.manager.render.gotemplate.value import Int64, NamedInt
 
 SPAN: Final = "time.Duration"
 _SECOND: Final = 1_000_000_000

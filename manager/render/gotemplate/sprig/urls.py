@@ -3,13 +3,13 @@
 from collections.abc import Mapping
 from typing import Any
 
-from manager.render.gotemplate.bounds import ExecutionBudget
-from manager.render.gotemplate.errors import CallError
-from manager.render.gotemplate.function import Functions
-from manager.render.gotemplate.quote import quote
-from manager.render.gotemplate.sprig.table import NIL_POINTER, STRING, growing
-from manager.render.gotemplate.value import DICT, encoded, kind
-from policy.kube import go_url
+from copyhold.manager.render.gotemplate.bounds import ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import CallError
+from copyhold.manager.render.gotemplate.function import Functions
+from copyhold.manager.render.gotemplate.quote import quote
+from copyhold.manager.render.gotemplate.sprig.table import NIL_POINTER, STRING, growing
+from copyhold.manager.render.gotemplate.value import DICT, encoded, kind
+from copyhold.policy.kube import go_url
 
 
 class Unparsed(ValueError):

@@ -2,11 +2,11 @@
 
 import re
 
-from manager.render.gotemplate.bounds import ExecutionBudget
-from manager.render.gotemplate.function import Functions
-from manager.render.gotemplate.sprig import letters
-from manager.render.gotemplate.sprig.table import INT, STRING, growing, plain, slow
-from manager.render.gotemplate.value import encoded, string
+from copyhold.manager.render.gotemplate.bounds import ExecutionBudget
+from copyhold.manager.render.gotemplate.function import Functions
+from copyhold.manager.render.gotemplate.sprig import letters
+from copyhold.manager.render.gotemplate.sprig.table import INT, STRING, growing, plain, slow
+from copyhold.manager.render.gotemplate.value import encoded, string
 
 
 def camelcase(text: str) -> str:

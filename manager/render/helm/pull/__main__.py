@@ -8,12 +8,12 @@ from dataclasses import asdict
 from hashlib import sha256
 from typing import Any
 
-from manager.common.confine import confine_self
-from manager.render.helm.pull import registry, repository
-from manager.render.helm.pull.archive import inspect
-from manager.render.helm.pull.errors import InvalidChart, PullError
-from manager.render.helm.pull.job import Pulled, PullJob, PullLimits
-from manager.render.helm.pull.web import AddressFilter, Web
+from copyhold.manager.common.confine import confine_self
+from copyhold.manager.render.helm.pull import registry, repository
+from copyhold.manager.render.helm.pull.archive import inspect
+from copyhold.manager.render.helm.pull.errors import InvalidChart, PullError
+from copyhold.manager.render.helm.pull.job import Pulled, PullJob, PullLimits
+from copyhold.manager.render.helm.pull.web import AddressFilter, Web
 
 
 def pull(job: PullJob) -> Pulled:

@@ -8,9 +8,9 @@ import re
 from collections.abc import Container, Sequence
 from typing import Final
 
-from manager.render.gotemplate import nodes as go
-from manager.render.gotemplate.errors import TemplateError
-from manager.render.gotemplate.parser import trees
+from copyhold.manager.render.gotemplate import nodes as go
+from copyhold.manager.render.gotemplate.errors import TemplateError
+from copyhold.manager.render.gotemplate.parser import trees
 
 MAX_FILE: Final = 128 << 10
 MAX_TOTAL: Final = 256 << 10

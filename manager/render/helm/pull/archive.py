@@ -8,9 +8,9 @@ import zlib
 from posixpath import normpath
 from typing import Any, Final, cast
 
-from manager.render.helm.pull.api_use import MAX_FILE, ApiUse
-from manager.render.helm.pull.errors import InvalidChart
-from manager.render.helm.pull.job import PullLimits
+from copyhold.manager.render.helm.pull.api_use import MAX_FILE, ApiUse
+from copyhold.manager.render.helm.pull.errors import InvalidChart
+from copyhold.manager.render.helm.pull.job import PullLimits
 
 SCHEMA: Final = "values.schema.json"
 KNOWN: Final = ("http://json-schema.org/", "https://json-schema.org/")

@@ -6,8 +6,8 @@ from typing import Any
 
 import yaml
 
-from apis.values import value_class
-from manager.render.helm.pull.errors import Unreachable
+from copyhold.apis.values import value_class
+from copyhold.manager.render.helm.pull.errors import Unreachable
 
 FIELDS = frozenset({"entries", "name", "version", "type", "urls", "digest"})
 """The keys that are read, beside the name of the chart. All others are dropped while parsing."""

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from dataclasses import field
 from typing import Final
 
-from apis.values import value_class
+from copyhold.apis.values import value_class
 
 MIB: Final = 1 << 20
 

@@ -9,11 +9,11 @@ from hashlib import sha256
 from typing import Any, Final
 from urllib.parse import urlencode
 
-from apis.values import value_class
-from manager.render.helm.pull.errors import InvalidChart, Unreachable
-from manager.render.helm.pull.job import PullJob
-from manager.render.helm.pull.versions import choose
-from manager.render.helm.pull.web import REFUSED, HttpAnswer, Web, basic, join_url, split, unauthorized
+from copyhold.apis.values import value_class
+from copyhold.manager.render.helm.pull.errors import InvalidChart, Unreachable
+from copyhold.manager.render.helm.pull.job import PullJob
+from copyhold.manager.render.helm.pull.versions import choose
+from copyhold.manager.render.helm.pull.web import REFUSED, HttpAnswer, Web, basic, join_url, split, unauthorized
 
 SCHEME: Final = "oci://"
 MANIFEST: Final = "application/vnd.oci.image.manifest.v1+json"

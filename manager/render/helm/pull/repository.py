@@ -4,12 +4,12 @@ from dataclasses import replace
 from hashlib import sha256
 from urllib.parse import urlsplit, urlunsplit
 
-from manager.render.helm.pull import registry
-from manager.render.helm.pull.errors import Unreachable
-from manager.render.helm.pull.index import IndexEntry, entries
-from manager.render.helm.pull.job import PullJob
-from manager.render.helm.pull.versions import choose
-from manager.render.helm.pull.web import REFUSED, HttpAnswer, Web, basic, join_url, split, unauthorized
+from copyhold.manager.render.helm.pull import registry
+from copyhold.manager.render.helm.pull.errors import Unreachable
+from copyhold.manager.render.helm.pull.index import IndexEntry, entries
+from copyhold.manager.render.helm.pull.job import PullJob
+from copyhold.manager.render.helm.pull.versions import choose
+from copyhold.manager.render.helm.pull.web import REFUSED, HttpAnswer, Web, basic, join_url, split, unauthorized
 
 
 def pull(web: Web, job: PullJob) -> bytes:

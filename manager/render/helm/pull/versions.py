@@ -2,9 +2,9 @@
 
 from collections.abc import Iterable
 
-from manager.render import versions
-from manager.render.helm.pull.errors import InvalidChart
-from manager.render.versions import Improper, Version
+from copyhold.manager.render import versions
+from copyhold.manager.render.helm.pull.errors import InvalidChart
+from copyhold.manager.render.versions import Improper, Version
 
 
 def choose(wanted: str, offered: Iterable[str]) -> str | None:

@@ -15,12 +15,12 @@ from ipaddress import ip_address, ip_network
 from typing import Final
 from urllib.parse import SplitResult, quote, urljoin, urlsplit
 
-from apis.values import value_class
-from manager.render.helm.pull.errors import InvalidChart, Unreachable
-from manager.render.helm.pull.job import PullLimits
-from manager.transport.agent import USER_AGENT
-from manager.transport.tls import client_context
-from policy.chart_addresses import Address, Network, refusal
+from copyhold.apis.values import value_class
+from copyhold.manager.render.helm.pull.errors import InvalidChart, Unreachable
+from copyhold.manager.render.helm.pull.job import PullLimits
+from copyhold.manager.transport.agent import USER_AGENT
+from copyhold.manager.transport.tls import client_context
+from copyhold.policy.chart_addresses import Address, Network, refusal
 
 PORTS: Final = {"http": 80, "https": 443}
 REDIRECTS: Final = frozenset({301, 302, 303, 307, 308})

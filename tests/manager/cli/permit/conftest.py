@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Manifest
-from manager.cli.permit.options import Access
+from copyhold.apis.meta import Manifest
+from copyhold.manager.cli.permit.options import Access
 from tests.manager.cli.permit.fake_cluster import FakeCluster, Open
 
 

@@ -12,24 +12,24 @@ import orjson
 from click.testing import CliRunner, Result
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from apis.copyhold.permitrecord import NAMESPACE_LABEL
-from apis.copyhold.permitstatus import Phase
-from apis.copyhold.resourcepermit import LIST_TEMPLATES, TRANSITION
-from apis.meta import Manifest
-from apis.problems import Forbidden, Problem, Stale
-from manager.cli.commands import main
-from manager.cli.permit.options import Access, program
-from manager.client.permits.session import Session
-from manager.common.frontends import report_retry
-from manager.kube.errors import RequestInfo, problem
-from manager.kube.interfaces import Event, Listing, Resource
-from manager.permits.signing import ed25519
-from policy.permits.audit.trail import append, seal_text
-from policy.permits.errors import Refused
-from policy.permits.phases.conditions import enter_phase
-from policy.permits.phases.lifecycle import apply_request
-from policy.permits.phases.snapshot import Snapshot
-from policy.permits.phases.transition import Transition
+from copyhold.apis.copyhold.permitrecord import NAMESPACE_LABEL
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.copyhold.resourcepermit import LIST_TEMPLATES, TRANSITION
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Forbidden, Problem, Stale
+from copyhold.manager.cli.commands import main
+from copyhold.manager.cli.permit.options import Access, program
+from copyhold.manager.client.permits.session import Session
+from copyhold.manager.common.frontends import report_retry
+from copyhold.manager.kube.errors import RequestInfo, problem
+from copyhold.manager.kube.interfaces import Event, Listing, Resource
+from copyhold.manager.permits.signing import ed25519
+from copyhold.policy.permits.audit.trail import append, seal_text
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.phases.conditions import enter_phase
+from copyhold.policy.permits.phases.lifecycle import apply_request
+from copyhold.policy.permits.phases.snapshot import Snapshot
+from copyhold.policy.permits.phases.transition import Transition
 
 NOW = datetime(2026, 3, 1, 12, 0, 0, tzinfo=UTC)
 PLACE = "solar-prod"

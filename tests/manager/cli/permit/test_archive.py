@@ -9,13 +9,13 @@ from pathlib import Path
 import pytest
 import yaml
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from apis.problems import Invalid
-from manager.dryrun import files
-from manager.permits.export import bundle
-from manager.permits.status import is_recent
-from policy.permits.phases.transition import Transition
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid
+from copyhold.manager.dryrun import files
+from copyhold.manager.permits.export import bundle
+from copyhold.manager.permits.status import is_recent
+from copyhold.policy.permits.phases.transition import Transition
 from tests.manager.cli.permit.fake_cluster import NOW, PLACE, SYSTEM, Open, active, call, keys, permit, requested, went
 
 EXPIRED = went(active(), Transition(Phase.EXPIRED, SYSTEM, "ExpiredBySystem"))

@@ -8,14 +8,14 @@ from hypothesis import given
 from hypothesis import strategies as st
 from rich.console import Console
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from manager.cli.permit.describe import whole
-from manager.cli.permit.table import table
-from manager.cli.permit.trail import verdict
-from manager.cli.permit.wait import board, story
-from manager.permits.status import count_approvals, span, time_left
-from policy.permits.phases.transition import Transition
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.manager.cli.permit.describe import whole
+from copyhold.manager.cli.permit.table import table
+from copyhold.manager.cli.permit.trail import verdict
+from copyhold.manager.cli.permit.wait import board, story
+from copyhold.manager.permits.status import count_approvals, span, time_left
+from copyhold.policy.permits.phases.transition import Transition
 from tests.manager.cli.permit.fake_cluster import KEY_ID, NOW, PUBLIC, SYSTEM, active, permit, requested, went
 
 

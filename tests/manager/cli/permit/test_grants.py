@@ -2,9 +2,9 @@
 
 import pytest
 
-from apis.meta import Manifest
-from manager.cli.permit.grants import line, lines
-from policy.permits.permissions.grants import unresolved
+from copyhold.apis.meta import Manifest
+from copyhold.manager.cli.permit.grants import line, lines
+from copyhold.policy.permits.permissions.grants import unresolved
 
 ALICE = {"subject": "User/alice"}
 CORE = {"apiGroups": [""]}

@@ -6,11 +6,11 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Manifest
-from apis.problems import Forbidden, Problem
-from manager.client.permits.client import MAX_NAMESPACES
-from manager.kube.errors import RequestInfo, problem
-from manager.kube.interfaces import Listing, Resource
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Forbidden, Problem
+from copyhold.manager.client.permits.client import MAX_NAMESPACES
+from copyhold.manager.kube.errors import RequestInfo, problem
+from copyhold.manager.kube.interfaces import Listing, Resource
 from tests.manager.cli.permit.fake_cluster import PLACE, FakeCluster, Open, call, requested
 
 Bind = Callable[[Sequence[str], Sequence[str] | None], None]

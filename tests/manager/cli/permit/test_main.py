@@ -11,12 +11,12 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from apis.problems import Forbidden
-from manager.cli.permit import request
-from manager.cli.permit.main import permit as group
-from policy.permits.phases.transition import Transition
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Forbidden
+from copyhold.manager.cli.permit import request
+from copyhold.manager.cli.permit.main import permit as group
+from copyhold.policy.permits.phases.transition import Transition
 from tests.manager.cli.permit.fake_cluster import (
     ALICE,
     KEY_ID,

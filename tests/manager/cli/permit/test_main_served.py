@@ -11,12 +11,12 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner, Result
 
-from apis.copyhold.permitstatus import Phase
-from apis.kind import Kind
-from apis.meta import PARENT_EXTRA, Manifest
-from manager.cli.commands import main
-from policy.permits.audit.trail import seal_text
-from policy.permits.phases.transition import Transition
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.kind import Kind
+from copyhold.apis.meta import PARENT_EXTRA, Manifest
+from copyhold.manager.cli.commands import main
+from copyhold.policy.permits.audit.trail import seal_text
+from copyhold.policy.permits.phases.transition import Transition
 from tests.manager.cli.permit.fake_cluster import ALICE, SYSTEM, keys, requested, sign, template, went
 from tests.realserver.access import Access
 from tests.support.api import Api, eventually, ref
@@ -139,7 +139,7 @@ def test_server_generates_the_permit_name_from_the_template_name(api: Api, names
 @pytest.mark.e2e
 def test_kubectl_finds_the_plugin(server: Access, kubectl: Path, namespace: str, crds: tuple[Kind, ...], tmp_path: Path) -> None:
     plugin = tmp_path / "kubectl-permit"
-    plugin.write_text(f"#!{sys.executable}\nfrom manager.cli.permit.main import kubectl\nkubectl()\n")
+    plugin.write_text(f"#!{sys.executable}\nfrom copyhold.manager.cli.permit.main import kubectl\nkubectl()\n")
     plugin.chmod(0o755)
     kubeconfig = str(server.kubeconfig(tmp_path / "kubeconfig", namespace=namespace))
     environment = {"PATH": str(tmp_path), "KUBECONFIG": kubeconfig, "PYTHONPATH": str(SOURCES)}

@@ -7,13 +7,13 @@ from typing import Any
 import click
 import pytest
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from apis.problems import Forbidden, Unavailable
-from manager.cli import common
-from manager.cli.permit import offboard
-from policy.permits.phases.conditions import with_ready
-from policy.permits.phases.transition import Transition
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Forbidden, Unavailable
+from copyhold.manager.cli import common
+from copyhold.manager.cli.permit import offboard
+from copyhold.policy.permits.phases.conditions import with_ready
+from copyhold.policy.permits.phases.transition import Transition
 from tests.manager.cli.permit.fake_cluster import (
     BINDING,
     GRANTS,

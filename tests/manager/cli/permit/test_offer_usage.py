@@ -6,7 +6,7 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from manager.cli.commands import main
+from copyhold.manager.cli.commands import main
 
 
 @pytest.fixture(autouse=True)

@@ -7,8 +7,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from manager.cli.permit.prompts import missing, names, parse_assignments
-from manager.client.permits.parameters import InvalidValue, SchemaProperty, format_value, parameters, parse_value
+from copyhold.manager.cli.permit.prompts import missing, names, parse_assignments
+from copyhold.manager.client.permits.parameters import InvalidValue, SchemaProperty, format_value, parameters, parse_value
 
 SCHEMA = {
     "type": "object",

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
-from apis.reasons import Reason
+from copyhold.apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
+from copyhold.apis.reasons import Reason
 from tests.manager.cli.permit.fake_cluster import Open, call, record
 from tests.manager.cli.permit.test_offboard import EXTRA, after_admin, extra
 from tests.manager.cli.permit.test_report import exported

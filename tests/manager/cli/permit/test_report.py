@@ -8,14 +8,14 @@ import pytest
 from click.testing import Result
 from rich.cells import cell_len
 
-from apis.meta import Manifest
-from manager.cli.permit.describe import whole
-from manager.cli.permit.table import table
-from manager.client.permits.report import Checker
-from manager.permits.export import bundle
-from manager.permits.signing import ed25519
-from policy.permits.audit.report import row_of
-from policy.permits.phases import manager_steps
+from copyhold.apis.meta import Manifest
+from copyhold.manager.cli.permit.describe import whole
+from copyhold.manager.cli.permit.table import table
+from copyhold.manager.client.permits.report import Checker
+from copyhold.manager.permits.export import bundle
+from copyhold.manager.permits.signing import ed25519
+from copyhold.policy.permits.audit.report import row_of
+from copyhold.policy.permits.phases import manager_steps
 from tests.manager.cli.permit.fake_cluster import Open, call, keys
 from tests.manager.permits.lifecycle import BOB, Life
 from tests.support.permit.excess import widened

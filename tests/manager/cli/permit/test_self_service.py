@@ -8,15 +8,15 @@ from typing import Any
 import pytest
 import yaml
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from apis.problems import Blocked, Forbidden, Problem, Unavailable
-from apis.reasons import Reason
-from manager.cli.permit import request
-from manager.client.permits import transition
-from manager.kube.interfaces import Event
-from policy.permits.phases.conditions import with_ready
-from policy.permits.phases.transition import Transition
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Forbidden, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.cli.permit import request
+from copyhold.manager.client.permits import transition
+from copyhold.manager.kube.interfaces import Event
+from copyhold.policy.permits.phases.conditions import with_ready
+from copyhold.policy.permits.phases.transition import Transition
 from tests.manager.cli.permit.fake_cluster import (
     ALICE,
     NOW,

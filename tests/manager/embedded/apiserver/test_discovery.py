@@ -5,10 +5,10 @@ from dataclasses import replace
 import orjson
 import pytest
 
-from manager.apimachinery.kinds import openapi
-from manager.apimachinery.meta.served import Served
-from manager.embedded.apiserver.discovery import AGGREGATED, DiscoveryDocuments
-from manager.embedded.storage.registry import Registry, priority
+from copyhold.manager.apimachinery.kinds import openapi
+from copyhold.manager.apimachinery.meta.served import Served
+from copyhold.manager.embedded.apiserver.discovery import AGGREGATED, DiscoveryDocuments
+from copyhold.manager.embedded.storage.registry import Registry, priority
 from tests.manager.embedded.calling import Caller
 
 GADGET = Served(

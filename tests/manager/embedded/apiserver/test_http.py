@@ -16,10 +16,10 @@ import httpx
 import pytest
 import yaml
 
-from manager.embedded.apiserver.http import Cut, Fault
-from manager.embedded.apiserver.server import Answer
-from manager.embedded.cluster import Embedded
-from manager.embedded.meta.request import Reply, Request
+from copyhold.manager.embedded.apiserver.http import Cut, Fault
+from copyhold.manager.embedded.apiserver.server import Answer
+from copyhold.manager.embedded.cluster import Embedded
+from copyhold.manager.embedded.meta.request import Reply, Request
 from tests.manager.embedded.calling import CONFIG_MAPS, config_map
 from tests.support.timeouts import scaled
 

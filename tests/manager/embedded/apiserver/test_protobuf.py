@@ -4,7 +4,7 @@ import struct
 
 import pytest
 
-from manager.embedded.apiserver.protobuf import MAGIC, Malformed, read
+from copyhold.manager.embedded.apiserver.protobuf import MAGIC, Malformed, read
 
 
 def varint(value: int) -> bytes:

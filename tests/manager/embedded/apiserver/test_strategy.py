@@ -6,14 +6,14 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds.customs import whole_numbers
-from manager.apimachinery.kinds.openapi import builtin
-from manager.apimachinery.kinds.table import KINDS
-from manager.apimachinery.meta.schema import Schema
-from manager.apimachinery.meta.served import Served, TableColumn
-from manager.apimachinery.meta.status import StatusError
-from manager.apimachinery.strategy import Strategy, strategy
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds.customs import whole_numbers
+from copyhold.manager.apimachinery.kinds.openapi import builtin
+from copyhold.manager.apimachinery.kinds.table import KINDS
+from copyhold.manager.apimachinery.meta.schema import Schema
+from copyhold.manager.apimachinery.meta.served import Served, TableColumn
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.apimachinery.strategy import Strategy, strategy
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 

@@ -3,10 +3,10 @@
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
-from apis.meta import Manifest
-from manager.apimachinery.meta.attributes import AUTHENTICATED, RequestAttributes, User
-from manager.embedded.auth.rbac import CLUSTER_ROLE_BINDINGS, CLUSTER_ROLES, GROUP, ROLE_BINDINGS, ROLES
-from manager.embedded.storage.store import Store, StoreKey
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.meta.attributes import AUTHENTICATED, RequestAttributes, User
+from copyhold.manager.embedded.auth.rbac import CLUSTER_ROLE_BINDINGS, CLUSTER_ROLES, GROUP, ROLE_BINDINGS, ROLES
+from copyhold.manager.embedded.storage.store import Store, StoreKey
 
 RBAC = f"{GROUP}/v1"
 ALICE = User("alice", "a-1", (AUTHENTICATED,))

@@ -2,11 +2,11 @@
 
 import pytest
 
-from manager.apimachinery.meta.attributes import AUTHENTICATED, MASTERS, User
-from manager.apimachinery.meta.status import StatusError
-from manager.embedded.auth.authenticate import Authenticator
-from manager.embedded.auth.tokens import BadToken, BoundObject, Tokens
-from manager.embedded.storage.store import Store, StoreKey
+from copyhold.manager.apimachinery.meta.attributes import AUTHENTICATED, MASTERS, User
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.embedded.auth.authenticate import Authenticator
+from copyhold.manager.embedded.auth.tokens import BadToken, BoundObject, Tokens
+from copyhold.manager.embedded.storage.store import Store, StoreKey
 from tests.manager.embedded.auth.stored import Clock, drop, named, put
 
 ADMIN = User("admin", groups=(MASTERS,))

@@ -4,13 +4,13 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.meta import Manifest
-from manager.apimachinery.meta.attributes import AUTHENTICATED, MASTERS, RequestAttributes, User
-from manager.apimachinery.meta.status import StatusError
-from manager.embedded.auth.escalation import check_escalation
-from manager.embedded.auth.rbac import GROUP, RbacAuthorizer
-from manager.embedded.auth.rule import RbacRule
-from manager.embedded.storage.store import Store
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.meta.attributes import AUTHENTICATED, MASTERS, RequestAttributes, User
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.embedded.auth.escalation import check_escalation
+from copyhold.manager.embedded.auth.rbac import GROUP, RbacAuthorizer
+from copyhold.manager.embedded.auth.rule import RbacRule
+from copyhold.manager.embedded.storage.store import Store
 from tests.manager.embedded.auth.stored import ALICE, binding, named, put, role, rule
 
 PODS = rule("pods", "get list")

@@ -2,11 +2,11 @@
 
 import pytest
 
-from manager.apimachinery.meta.attributes import AUTHENTICATED, RequestAttributes, User
-from manager.apimachinery.meta.status import StatusError
-from manager.embedded.auth.impersonation import Impersonation
-from manager.embedded.auth.rbac import RbacAuthorizer
-from manager.embedded.storage.store import Store
+from copyhold.manager.apimachinery.meta.attributes import AUTHENTICATED, RequestAttributes, User
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.embedded.auth.impersonation import Impersonation
+from copyhold.manager.embedded.auth.rbac import RbacAuthorizer
+from copyhold.manager.embedded.storage.store import Store
 from tests.manager.embedded.auth.stored import ALICE, asks, binding, put, role, rule
 
 IDENTITY = "authentication.k8s.io"

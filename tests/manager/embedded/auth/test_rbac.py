@@ -2,10 +2,10 @@
 
 import pytest
 
-from manager.apimachinery.meta.attributes import MASTERS, RequestAttributes, User
-from manager.apimachinery.meta.status import StatusError
-from manager.embedded.auth.rbac import RbacAuthorizer
-from manager.embedded.storage.store import Store
+from copyhold.manager.apimachinery.meta.attributes import MASTERS, RequestAttributes, User
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.embedded.auth.rbac import RbacAuthorizer
+from copyhold.manager.embedded.storage.store import Store
 from tests.manager.embedded.auth.stored import ALICE, asks, binding, drop, put, role, rule
 
 LOGS = {"nonResourceURLs": ["/logs/*"], "verbs": ["get"]}

@@ -2,14 +2,14 @@
 
 import pytest
 
-from apis.meta import Manifest
-from manager.apimachinery.meta.attributes import AUTHENTICATED, MASTERS, User
-from manager.apimachinery.meta.status import StatusError
-from manager.embedded.auth.authenticate import Authenticator
-from manager.embedded.auth.rbac import RbacAuthorizer
-from manager.embedded.auth.reviews import Reviews
-from manager.embedded.auth.tokens import Tokens
-from manager.embedded.storage.store import Store
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.meta.attributes import AUTHENTICATED, MASTERS, User
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.embedded.auth.authenticate import Authenticator
+from copyhold.manager.embedded.auth.rbac import RbacAuthorizer
+from copyhold.manager.embedded.auth.reviews import Reviews
+from copyhold.manager.embedded.auth.tokens import Tokens
+from copyhold.manager.embedded.storage.store import Store
 from tests.manager.embedded.auth.stored import ALICE, Clock, binding, named, put, role, rule
 
 PODS = {"verb": "get", "resource": "pods", "namespace": "blue"}

@@ -6,9 +6,9 @@ from typing import Any
 import pytest
 import yaml
 
-from manager.apimachinery.crd import definitions, published
-from manager.apimachinery.crd.fieldpath import WrongPath, field_path
-from manager.apimachinery.kinds import openapi
+from copyhold.manager.apimachinery.crd import definitions, published
+from copyhold.manager.apimachinery.crd.fieldpath import WrongPath, field_path
+from copyhold.manager.apimachinery.kinds import openapi
 from tests.manager.embedded import definitions as hostile
 from tests.manager.embedded import gadgets
 from tests.realserver.facts import without_descriptions

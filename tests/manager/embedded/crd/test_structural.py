@@ -9,11 +9,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from manager.apimachinery.crd import constraints, formats, structural
-from manager.apimachinery.crd.definitions import served_of
-from manager.apimachinery.crd.quick import fits
-from manager.apimachinery.meta.schema import Schema
-from manager.apimachinery.meta.status import Cause
+from copyhold.manager.apimachinery.crd import constraints, formats, structural
+from copyhold.manager.apimachinery.crd.definitions import served_of
+from copyhold.manager.apimachinery.crd.quick import fits
+from copyhold.manager.apimachinery.meta.schema import Schema
+from copyhold.manager.apimachinery.meta.status import Cause
 from tests.manager.embedded import gadgets
 from tests.support.api import Api, Reply, eventually
 from tests.support.names import fresh

@@ -4,11 +4,11 @@ from typing import Any
 
 import pytest
 
-from manager.apimachinery.crd.declared import declared
-from manager.apimachinery.crd.structural import read
-from manager.apimachinery.crd.views import escaped, view
-from policy import cel
-from policy.cel.types import DYN
+from copyhold.manager.apimachinery.crd.declared import declared
+from copyhold.manager.apimachinery.crd.structural import read
+from copyhold.manager.apimachinery.crd.views import escaped, view
+from copyhold.policy import cel
+from copyhold.policy.cel.types import DYN
 
 TEXT = {"type": "string"}
 SET = {"type": "array", "items": TEXT, "x-kubernetes-list-type": "set"}

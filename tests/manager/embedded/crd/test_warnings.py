@@ -5,9 +5,9 @@ from typing import Any
 
 import pytest
 
-from manager.apimachinery.crd.definitions import served_of
-from manager.apimachinery.crd.notices import notices
-from manager.apimachinery.kinds import openapi
+from copyhold.manager.apimachinery.crd.definitions import served_of
+from copyhold.manager.apimachinery.crd.notices import notices
+from copyhold.manager.apimachinery.kinds import openapi
 from tests.manager.embedded import definitions as hostile
 from tests.manager.embedded import gadgets
 from tests.support.api import Api, Reply

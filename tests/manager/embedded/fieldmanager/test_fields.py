@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from manager.apimachinery.meta.fields import BadFieldSet, FieldSet, key_element, readable, value_element
+from copyhold.manager.apimachinery.meta.fields import BadFieldSet, FieldSet, key_element, readable, value_element
 
 Fields = dict[str, Any]
 

@@ -6,13 +6,13 @@ from typing import Any
 
 import pytest
 
-from manager.apimachinery.kinds.openapi import definition
-from manager.apimachinery.meta.fields import FieldSet
-from manager.apimachinery.meta.schema import ListType, Schema
-from manager.apimachinery.meta.status import StatusError
-from manager.embedded.fieldmanager.entries import APPLY, UPDATE, decode, encode, keep_times
-from manager.embedded.fieldmanager.lastapplied import LAST_APPLIED
-from manager.embedded.fieldmanager.managed import apply, manager_of, update
+from copyhold.manager.apimachinery.kinds.openapi import definition
+from copyhold.manager.apimachinery.meta.fields import FieldSet
+from copyhold.manager.apimachinery.meta.schema import ListType, Schema
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.embedded.fieldmanager.entries import APPLY, UPDATE, decode, encode, keep_times
+from copyhold.manager.embedded.fieldmanager.lastapplied import LAST_APPLIED
+from copyhold.manager.embedded.fieldmanager.managed import apply, manager_of, update
 
 Manifest = dict[str, Any]
 

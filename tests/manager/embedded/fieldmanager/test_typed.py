@@ -6,13 +6,13 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from manager.apimachinery.meta.fields import FieldSet
-from manager.apimachinery.meta.schema import ANYTHING, ListType, Schema
-from manager.embedded.fieldmanager.comparison import compare, whole
-from manager.embedded.fieldmanager.coverage import extract, field_set, named, reconcile, remove
-from manager.embedded.fieldmanager.fitting import fits, validate
-from manager.embedded.fieldmanager.merging import merge
-from manager.embedded.fieldmanager.typed import ABSENT, type_of
+from copyhold.manager.apimachinery.meta.fields import FieldSet
+from copyhold.manager.apimachinery.meta.schema import ANYTHING, ListType, Schema
+from copyhold.manager.embedded.fieldmanager.comparison import compare, whole
+from copyhold.manager.embedded.fieldmanager.coverage import extract, field_set, named, reconcile, remove
+from copyhold.manager.embedded.fieldmanager.fitting import fits, validate
+from copyhold.manager.embedded.fieldmanager.merging import merge
+from copyhold.manager.embedded.fieldmanager.typed import ABSENT, type_of
 
 Fields = dict[str, Any]
 

@@ -7,9 +7,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from manager.apimachinery.kinds.codec import canonical_quantity, codec
-from manager.apimachinery.kinds.reading import Converting, Reading, Undecodable
-from manager.apimachinery.kinds.types import facts
+from copyhold.manager.apimachinery.kinds.codec import canonical_quantity, codec
+from copyhold.manager.apimachinery.kinds.reading import Converting, Reading, Undecodable
+from copyhold.manager.apimachinery.kinds.types import facts
 
 DEPLOYMENT, CONFIG_MAP, ROLE = "apps/v1/Deployment", "/v1/ConfigMap", "rbac.authorization.k8s.io/v1/Role"
 QUANTITY = "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"

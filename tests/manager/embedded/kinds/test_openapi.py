@@ -7,8 +7,8 @@ from itertools import pairwise
 
 import pytest
 
-from manager.apimachinery.kinds import openapi
-from manager.apimachinery.meta.schema import ListType, Schema
+from copyhold.manager.apimachinery.kinds import openapi
+from copyhold.manager.apimachinery.meta.schema import ListType, Schema
 
 KINDS = {served.resource: served for served in openapi.builtin()}
 
@@ -123,7 +123,7 @@ def test_stored_data_is_compressed_json(name: str) -> None:
 def test_discovery_reads_no_schema() -> None:
     """A server starts with all kinds and uses few of them."""
     code = (
-        "from manager.apimachinery.kinds import openapi\n"
+        "from copyhold.manager.apimachinery.kinds import openapi\n"
         "openapi.builtin()\n"
         "assert not openapi._nodes\n"
         "assert not openapi._definitions.cache_info().currsize\n"

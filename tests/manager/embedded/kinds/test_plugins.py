@@ -5,9 +5,9 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds.plugins import admit
-from manager.apimachinery.meta.status import StatusError
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds.plugins import admit
+from copyhold.manager.apimachinery.meta.status import StatusError
 
 LIMITS = {
     "metadata": {"name": "l", "namespace": "n"},

@@ -5,9 +5,9 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds.pod_row import pod as row
-from manager.apimachinery.kinds.pods import make, quality
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds.pod_row import pod as row
+from copyhold.manager.apimachinery.kinds.pods import make, quality
 
 NOW = datetime(2026, 1, 2, tzinfo=UTC)
 

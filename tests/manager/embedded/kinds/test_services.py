@@ -6,9 +6,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds import services
-from manager.apimachinery.meta.status import StatusError
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds import services
+from copyhold.manager.apimachinery.meta.status import StatusError
 
 
 def service(name: str = "web", **spec: Any) -> Manifest:

@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-from manager.apimachinery.kinds.tables import age, custom, duration
-from manager.apimachinery.meta.served import TableColumn
+from copyhold.manager.apimachinery.kinds.tables import age, custom, duration
+from copyhold.manager.apimachinery.meta.served import TableColumn
 
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
 

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from manager.apimachinery.kinds import cron, names, times
+from copyhold.manager.apimachinery.kinds import cron, names, times
 
 
 @pytest.mark.parametrize(

@@ -2,8 +2,8 @@
 
 import pytest
 
-from apis.meta import Manifest
-from manager.apimachinery.kinds.warnings import warnings
+from copyhold.apis.meta import Manifest
+from copyhold.manager.apimachinery.kinds.warnings import warnings
 
 
 def pod(name: str = "x", **spec: object) -> Manifest:

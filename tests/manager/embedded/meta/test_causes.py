@@ -7,8 +7,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from manager.apimachinery.meta import causes, gostruct
-from manager.apimachinery.meta.status import Cause
+from copyhold.manager.apimachinery.meta import causes, gostruct
+from copyhold.manager.apimachinery.meta.status import Cause
 
 
 @pytest.mark.parametrize(

@@ -2,8 +2,8 @@
 
 import pytest
 
-from manager.apimachinery.meta.selectors import FieldTerm, fields, labels, matches
-from manager.apimachinery.meta.status import StatusError
+from copyhold.manager.apimachinery.meta.selectors import FieldTerm, fields, labels, matches
+from copyhold.manager.apimachinery.meta.status import StatusError
 
 FOUND = {"a": "1", "b": "", "n": "7"}
 

@@ -9,10 +9,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from manager.apimachinery.kinds import openapi
-from manager.apimachinery.meta.schema import ANYTHING
-from manager.apimachinery.meta.status import StatusError
-from manager.embedded.patch import jsonpatch
+from copyhold.manager.apimachinery.kinds import openapi
+from copyhold.manager.apimachinery.meta.schema import ANYTHING
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.embedded.patch import jsonpatch
 from tests.manager.embedded import patches
 from tests.support.api import Api, Reply
 

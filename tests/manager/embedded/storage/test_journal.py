@@ -12,8 +12,8 @@ from time import monotonic, sleep
 import pytest
 import yaml
 
-from manager.embedded.storage.journal import FILE, InUse, Journal
-from manager.embedded.storage.store import ChangeType, Store, StoreChange, StoreKey
+from copyhold.manager.embedded.storage.journal import FILE, InUse, Journal
+from copyhold.manager.embedded.storage.store import ChangeType, Store, StoreChange, StoreKey
 from tests.manager.embedded.calling import CONFIG_MAPS, config_map
 from tests.support.api import Api
 from tests.support.exchange import Broken
@@ -86,7 +86,15 @@ class Process:
     def __init__(self, folder: Path) -> None:
         self.kubeconfig = folder / "kubeconfig"
         self.kubeconfig.unlink(missing_ok=True)
-        command = [sys.executable, "-m", "manager.embedded", "--data", str(folder / "data"), "--kubeconfig", str(self.kubeconfig)]
+        command = [
+            sys.executable,
+            "-m",
+            "copyhold.manager.embedded",
+            "--data",
+            str(folder / "data"),
+            "--kubeconfig",
+            str(self.kubeconfig),
+        ]
         self.process = subprocess.Popen(
             tethered(*command), cwd=ROOT, stdout=subprocess.DEVNULL, env=os.environ | {"PYTHONPATH": str(ROOT)}
         )

@@ -4,8 +4,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from manager.apimachinery.meta.status import StatusError
-from manager.embedded.storage.store import FIRST, ChangeType, Store, StoreChange, StoreKey
+from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.embedded.storage.store import FIRST, ChangeType, Store, StoreChange, StoreKey
 
 Put = tuple[str, str]
 

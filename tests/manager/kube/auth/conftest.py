@@ -10,9 +10,9 @@ from typing import Any
 
 import pytest
 
-from manager.kube.config import load
-from manager.transport.client import Client
-from manager.transport.pki import serving
+from copyhold.manager.kube.config import load
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.pki import serving
 from tests.manager.kube.auth.setting import INTERMEDIATE, ROOT, SERVER, Ask, Setting, ask_kubectl, echo
 from tests.support.charts import Host, served
 

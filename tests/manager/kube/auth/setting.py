@@ -14,7 +14,7 @@ import yaml
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 
-from manager.transport.pki import Pair, authority, issue
+from copyhold.manager.transport.pki import Pair, authority, issue
 from tests.support.charts import Answer, Request
 
 NOW, DAY = datetime.now(UTC), timedelta(days=1)

@@ -5,8 +5,8 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from manager.cli.commands import main
-from manager.cli.permit import options
+from copyhold.manager.cli.commands import main
+from copyhold.manager.cli.permit import options
 from tests.manager.kube.auth.setting import Setting
 from tests.realserver.access import Access
 

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from apis.problems import Invalid, Problem
-from manager.kube.config import load
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.manager.kube.config import load
 from tests.manager.kube.auth.setting import ALICE, CANARY, Setting, encoded, shown
 
 BROKEN = [CANARY, f"{CANARY}\n\0é", [CANARY], {"a": {"b": CANARY}}, 1, None, "\ud800" + CANARY, f"https://u:{CANARY}@[x"]

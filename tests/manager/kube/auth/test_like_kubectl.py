@@ -8,12 +8,12 @@ from typing import Any
 import pytest
 import yaml
 
-from apis.problems import Invalid, Unavailable
-from manager.kube.auth import plugin
-from manager.kube.auth.resolve import resolve
-from manager.kube.config import PACE, REREAD, Kubeconfig, load
-from manager.transport.client import Client
-from manager.transport.endpoint import As
+from copyhold.apis.problems import Invalid, Unavailable
+from copyhold.manager.kube.auth import plugin
+from copyhold.manager.kube.auth.resolve import resolve
+from copyhold.manager.kube.config import PACE, REREAD, Kubeconfig, load
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.endpoint import As
 from tests.manager.kube.auth.setting import ALICE, BOB, EXEC_V1, INTERMEDIATE, OTHER, ROOT, SERVER, Ask, Setting, encoded
 
 TOKEN = {"authorization": "Bearer t"}

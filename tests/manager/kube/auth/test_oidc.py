@@ -14,9 +14,9 @@ from urllib.parse import parse_qsl
 import pytest
 import yaml
 
-from apis.problems import Invalid, Problem, Unavailable
-from manager.kube.config import load
-from manager.render.text import document
+from copyhold.apis.problems import Invalid, Problem, Unavailable
+from copyhold.manager.kube.config import load
+from copyhold.manager.render.text import document
 from tests.manager.kube.auth.setting import CANARY, OTHER, ROOT, Ask, Setting, encoded, shown
 from tests.support.charts import Answer, Request, served
 from tests.support.proxies import forward_proxy

@@ -9,11 +9,11 @@ import pytest
 import uvloop
 import yaml
 
-from apis.problems import Unavailable
-from manager.kube.client import ApiCluster
-from manager.kube.config import in_cluster, load
-from manager.transport.client import Client
-from manager.transport.endpoint import Endpoint
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.config import in_cluster, load
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.endpoint import Endpoint
 from tests.manager.kube.auth.setting import CANARY, OTHER, ROOT, Ask, Setting, echo, encoded, shown
 from tests.realserver.access import Access
 from tests.support.charts import served

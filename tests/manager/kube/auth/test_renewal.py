@@ -9,12 +9,12 @@ from ssl import SSLContext
 import pytest
 import uvloop
 
-from apis.problems import Unavailable
-from manager.kube.auth import renewal
-from manager.kube.config import TokenFile, in_cluster, load
-from manager.transport.client import URGENT, Client
-from manager.transport.endpoint import Endpoint
-from manager.transport.pki import Pair
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.kube.auth import renewal
+from copyhold.manager.kube.config import TokenFile, in_cluster, load
+from copyhold.manager.transport.client import URGENT, Client
+from copyhold.manager.transport.endpoint import Endpoint
+from copyhold.manager.transport.pki import Pair
 from tests.manager.kube.auth.setting import ALICE, BOB, OTHER, ROOT, Setting, echo, encoded
 from tests.support.charts import Answer, Request, served
 from tests.support.proxies import forward_proxy

@@ -8,11 +8,11 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from manager.api import connect
-from manager.cli import common
-from manager.cli.commands import main
-from manager.kube.config import load
-from manager.telemetry.log import configure
+from copyhold.manager.api import connect
+from copyhold.manager.cli import common
+from copyhold.manager.cli.commands import main
+from copyhold.manager.kube.config import load
+from copyhold.manager.telemetry.log import configure
 from tests.manager.kube.auth.setting import CANARY, Ask, Setting
 from tests.realserver.access import Access
 from tests.support.api import ref

@@ -11,16 +11,24 @@ import structlog
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
-from apis.reasons import Reason
-from manager.kube.client import ApiCluster
-from manager.permits.controller.events import ACTOR_KIND_LABEL, ACTOR_LABEL, BY_PHASE, BY_REASON, actor_label, line, notice
-from manager.telemetry import log
-from manager.telemetry.events import NOTE_BOUND, EventType, Recorder
-from manager.telemetry.metrics import Metrics
-from manager.transport.client import Client
-from policy.permits.reasons import TransitionReason
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.meta import Manifest
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.permits.controller.events import (
+    ACTOR_KIND_LABEL,
+    ACTOR_LABEL,
+    BY_PHASE,
+    BY_REASON,
+    actor_label,
+    line,
+    notice,
+)
+from copyhold.manager.telemetry import log
+from copyhold.manager.telemetry.events import NOTE_BOUND, EventType, Recorder
+from copyhold.manager.telemetry.metrics import Metrics
+from copyhold.manager.transport.client import Client
+from copyhold.policy.permits.reasons import TransitionReason
 from tests.manager.permits.lifecycle import GRANT, Life
 from tests.realserver.access import Access
 from tests.support.api import Api

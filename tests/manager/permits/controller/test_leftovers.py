@@ -9,17 +9,17 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from apis.intent import Identity
-from apis.meta import ACTIVE_UNTIL_PREFIX, ORIGIN_PREFIX
-from apis.problems import Stale, Unavailable
-from manager.kube.interfaces import Event
-from manager.permits.controller import leftovers
-from manager.permits.controller.leftovers import LEFTOVERS, RBAC_KINDS, RETRY_DELAY, REVIEW_PERIOD, LeftoverLoop
-from manager.reconcile.planning.live import resource_of
-from policy.account import Accounts
-from policy.kube.velero import RESTORE_LABEL
-from policy.permits.phases.schedule import standby_delay
-from policy.settings import ControllerSettings
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import ACTIVE_UNTIL_PREFIX, ORIGIN_PREFIX
+from copyhold.apis.problems import Stale, Unavailable
+from copyhold.manager.kube.interfaces import Event
+from copyhold.manager.permits.controller import leftovers
+from copyhold.manager.permits.controller.leftovers import LEFTOVERS, RBAC_KINDS, RETRY_DELAY, REVIEW_PERIOD, LeftoverLoop
+from copyhold.manager.reconcile.planning.live import resource_of
+from copyhold.policy.account import Accounts
+from copyhold.policy.kube.velero import RESTORE_LABEL
+from copyhold.policy.permits.phases.schedule import standby_delay
+from copyhold.policy.settings import ControllerSettings
 from tests.support.build import ME, OTHER, parent, policy, want
 from tests.support.pruning import ACCOUNT, BINDING, CONTROLLER, ENDED, LATER, MAP, TERMINATING, Scene, permit
 

@@ -6,15 +6,15 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from apis.copyhold.resourcepermit import KIND
-from apis.kind import Parent
-from apis.problems import Unavailable
-from manager.permits.controller.context import PermitObserver, Permits
-from manager.permits.controller.reconciler import reconcile
-from manager.permits.controller.revoke import RECHECK_DELAY
-from manager.reconcile.state import WHOLE
-from policy.kube.conditions import ready_of
-from policy.kube.timestamps import parse_time
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.kind import Parent
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.permits.controller.context import PermitObserver, Permits
+from copyhold.manager.permits.controller.reconciler import reconcile
+from copyhold.manager.permits.controller.revoke import RECHECK_DELAY
+from copyhold.manager.reconcile.state import WHOLE
+from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.kube.timestamps import parse_time
 from tests.manager.permits.lifecycle import Life
 from tests.support.build import record
 from tests.support.pruning import BINDING, Scene

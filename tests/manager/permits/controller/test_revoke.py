@@ -5,13 +5,13 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from apis.meta import RBAC
-from apis.problems import Forbidden, Gone, Stale, Unavailable
-from apis.reasons import Reason
-from manager.permits.controller import reconciler
-from manager.permits.controller.revoke import RECHECK_DELAY, describe_remaining, empty, revoke
-from manager.reconcile.state import WHOLE
-from policy.kube.conditions import ready_of
+from copyhold.apis.meta import RBAC
+from copyhold.apis.problems import Forbidden, Gone, Stale, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.permits.controller import reconciler
+from copyhold.manager.permits.controller.revoke import RECHECK_DELAY, describe_remaining, empty, revoke
+from copyhold.manager.reconcile.state import WHOLE
+from copyhold.policy.kube.conditions import ready_of
 from tests.support.build import ME, OTHER, OWNER, parent, record, want
 from tests.support.pruning import ACCOUNT, BINDING, CONTROLLER, ENDED, LATER, MAP, TERMINATING, Scene, permit, save_nothing
 

@@ -9,17 +9,17 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.intent import Group
-from apis.meta import Manifest
-from apis.problems import Invalid, Unavailable
-from manager.controller import status_loop
-from manager.controller.cache import Cache
-from manager.election.elector import NoElection
-from manager.kube.interfaces import Cluster, Resource
-from manager.permits.controller import template_status as templates
-from manager.permits.controller.template_status import LOCAL_CAVEAT, PermitTemplateLoop, template_status, where
-from manager.permits.validation.template import KINDS, UNNAMED, judge, warnings
-from manager.render.pool import Renderer
+from copyhold.apis.intent import Group
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid, Unavailable
+from copyhold.manager.controller import status_loop
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.election.elector import NoElection
+from copyhold.manager.kube.interfaces import Cluster, Resource
+from copyhold.manager.permits.controller import template_status as templates
+from copyhold.manager.permits.controller.template_status import LOCAL_CAVEAT, PermitTemplateLoop, template_status, where
+from copyhold.manager.permits.validation.template import KINDS, UNNAMED, judge, warnings
+from copyhold.manager.render.pool import Renderer
 from tests.manager.permits.templates import GLOBAL, LOCAL, TARGET, everywhere, local
 from tests.support.objects import Objects
 from tests.support.timeouts import scaled

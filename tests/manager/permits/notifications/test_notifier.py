@@ -9,12 +9,12 @@ from random import Random
 import pytest
 from structlog.testing import capture_logs
 
-from apis.problems import Unavailable
-from manager.controller.cache import Cache
-from manager.permits.notifications.notifier import CURSOR
-from manager.permits.notifications.outbox import REJECTED_LABEL, Outbox
-from policy.permits.notifications import delivery
-from policy.permits.notifications.formats import CHATS
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.permits.notifications.notifier import CURSOR
+from copyhold.manager.permits.notifications.outbox import REJECTED_LABEL, Outbox
+from copyhold.policy.permits.notifications import delivery
+from copyhold.policy.permits.notifications.formats import CHATS
 from tests.manager.permits.lifecycle import BOB
 from tests.support.api import ref
 from tests.support.permit.notifier import Setup, setup

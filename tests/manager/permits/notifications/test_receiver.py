@@ -5,10 +5,10 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from apis.problems import Invalid, Unavailable
-from manager.permits.notifications.receiver import parse_receiver
-from manager.transport import pki
-from manager.transport.webhook import post
+from copyhold.apis.problems import Invalid, Unavailable
+from copyhold.manager.permits.notifications.receiver import parse_receiver
+from copyhold.manager.transport import pki
+from copyhold.manager.transport.webhook import post
 from tests.support.receiver import PATH, TOKEN, WRITTEN_KEY, Receiver, receiver_secret
 
 URL = f"https://127.0.0.1/{TOKEN}"

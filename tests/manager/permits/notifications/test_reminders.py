@@ -3,8 +3,8 @@
 import pytest
 from structlog.testing import capture_logs
 
-from apis.problems import Forbidden
-from manager.permits.notifications.outbox import Outbox
+from copyhold.apis.problems import Forbidden
+from copyhold.manager.permits.notifications.outbox import Outbox
 from tests.manager.permits.lifecycle import BOB, Life
 from tests.support.permit.notifier import Setup, setup
 

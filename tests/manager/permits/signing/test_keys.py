@@ -10,14 +10,14 @@ import pytest
 from cryptography.hazmat.primitives.serialization import load_pem_public_key
 from structlog.testing import capture_logs
 
-from apis.meta import Manifest
-from apis.problems import Blocked, Gone, Stale, Unavailable
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Resource
-from manager.kube.resources import CONFIG_MAPS, SECRETS
-from manager.permits.signing.ed25519 import key_id
-from manager.permits.signing.keys import LIFETIME, NAME, STRANGE_BOUND, Keyring, public_keys
-from manager.transport.client import Client
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Gone, Stale, Unavailable
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.kube.resources import CONFIG_MAPS, SECRETS
+from copyhold.manager.permits.signing.ed25519 import key_id
+from copyhold.manager.permits.signing.keys import LIFETIME, NAME, STRANGE_BOUND, Keyring, public_keys
+from copyhold.manager.transport.client import Client
 from tests.realserver.access import Access
 from tests.support import velero
 from tests.support.api import Api, ref

@@ -2,7 +2,7 @@
 
 import pytest
 
-from manager.permits.signing.verify import lacks_only_keys
+from copyhold.manager.permits.signing.verify import lacks_only_keys
 from tests.manager.permits.lifecycle import Life
 
 EDITS = {

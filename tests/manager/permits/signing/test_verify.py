@@ -9,14 +9,14 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.copyhold.permitstatus import Phase
-from apis.kind import Kind
-from apis.meta import PARENT_EXTRA, Manifest
-from manager.permits.signing.verify import FindingPart, check, key_ids
-from policy.permits.audit.trail import hash_of, head
-from policy.permits.phases import manager_steps
-from policy.permits.phases.snapshot import Snapshot
-from policy.permits.reasons import TransitionReason
+from copyhold.apis.copyhold.permitstatus import Phase
+from copyhold.apis.kind import Kind
+from copyhold.apis.meta import PARENT_EXTRA, Manifest
+from copyhold.manager.permits.signing.verify import FindingPart, check, key_ids
+from copyhold.policy.permits.audit.trail import hash_of, head
+from copyhold.policy.permits.phases import manager_steps
+from copyhold.policy.permits.phases.snapshot import Snapshot
+from copyhold.policy.permits.reasons import TransitionReason
 from tests.manager.permits.lifecycle import ALICE, BOB, CAROL, MALLORY, Life, snapshot
 from tests.support.api import Api
 

@@ -6,20 +6,20 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from typing import Any
 
-from apis.copyhold.resourcepermit import KIND
-from apis.intent import Identity
-from apis.kind import Parent
-from apis.meta import GROUP, Key, Manifest
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Resource
-from manager.permits.snapshot.build import Prepared, prepare
-from manager.reconcile.planning.index import TargetIndex
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.render.coercion import Schemas
-from manager.transport.client import Client
-from policy.account import Accounts
-from policy.settings import ControllerSettings
-from policy.tenancy import tenancy
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.intent import Identity
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import GROUP, Key, Manifest
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.permits.snapshot.build import Prepared, prepare
+from copyhold.manager.reconcile.planning.index import TargetIndex
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.render.coercion import Schemas
+from copyhold.manager.transport.client import Client
+from copyhold.policy.account import Accounts
+from copyhold.policy.settings import ControllerSettings
+from copyhold.policy.tenancy import tenancy
 from tests.realserver.access import Access
 from tests.support.controller import endpoint
 from tests.support.rendering import Shared

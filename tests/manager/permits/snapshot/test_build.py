@@ -9,17 +9,17 @@ from uuid import uuid4
 
 import pytest
 
-from apis.intent import Identity
-from apis.kind import Kind
-from apis.meta import Key, Manifest
-from apis.problems import Blocked, Invalid, Unavailable
-from apis.reasons import Reason
-from manager.kube.client import ApiCluster
-from manager.permits.snapshot import secrets
-from manager.permits.snapshot.build import Stuck, prepare, recheck_snapshot
-from manager.permits.snapshot.compare import describe_growth
-from manager.permits.snapshot.dryrun import preview_again
-from policy.account import Accounts
+from copyhold.apis.intent import Identity
+from copyhold.apis.kind import Kind
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Blocked, Invalid, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.permits.snapshot import secrets
+from copyhold.manager.permits.snapshot.build import Stuck, prepare, recheck_snapshot
+from copyhold.manager.permits.snapshot.compare import describe_growth
+from copyhold.manager.permits.snapshot.dryrun import preview_again
+from copyhold.policy.account import Accounts
 from tests.manager.permits.snapshot.setup import ACCOUNTS, NOW, UID, bench, everywhere, local, parent_of, permit, rows
 from tests.realserver.access import Access
 from tests.support.api import Api, ref

@@ -4,8 +4,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.meta import Manifest
-from manager.permits.snapshot.compare import describe_growth
+from copyhold.apis.meta import Manifest
+from copyhold.manager.permits.snapshot.compare import describe_growth
 
 
 def row(verb: str, *paths: str, name: str = "a", taken: tuple[str, ...] = ()) -> Manifest:

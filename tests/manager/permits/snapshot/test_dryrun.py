@@ -4,12 +4,12 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Manifest, Ref
-from apis.problems import Blocked, Forbidden, Invalid, Problem
-from apis.reasons import Reason
-from manager.dryrun.preview import FieldChange, Preview
-from manager.permits.snapshot.dryrun import LONGEST, foreseen, row
-from policy.plan.decide import Decision, Verb
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.problems import Blocked, Forbidden, Invalid, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.manager.dryrun.preview import FieldChange, Preview
+from copyhold.manager.permits.snapshot.dryrun import LONGEST, foreseen, row
+from copyhold.policy.plan.decide import Decision, Verb
 from tests.support.build import item, want
 
 

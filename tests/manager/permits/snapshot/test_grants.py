@@ -12,19 +12,19 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.copyhold.permitstatus import Grant, RoleSeen
-from apis.intent import Identity
-from apis.meta import RBAC, Manifest
-from apis.problems import Unavailable
-from manager.cli.permit.grants import line, lines
-from manager.dryrun.folder import Folder, Found
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Actor
-from manager.permits.snapshot import grants as snapshot_grants
-from manager.permits.snapshot.grants import resolve
-from manager.transport.client import Client
-from manager.transport.endpoint import Bearer, Endpoint
-from policy.permits.permissions.grants import allows
+from copyhold.apis.copyhold.permitstatus import Grant, RoleSeen
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import RBAC, Manifest
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.cli.permit.grants import line, lines
+from copyhold.manager.dryrun.folder import Folder, Found
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.kube.interfaces import Actor
+from copyhold.manager.permits.snapshot import grants as snapshot_grants
+from copyhold.manager.permits.snapshot.grants import resolve
+from copyhold.manager.transport.client import Client
+from copyhold.manager.transport.endpoint import Bearer, Endpoint
+from copyhold.policy.permits.permissions.grants import allows
 from tests.realserver.access import Access
 from tests.support.api import Api, eventually, ref
 

@@ -2,16 +2,16 @@
 
 import pytest
 
-from apis.intent import Group, Identity
-from apis.meta import Manifest, Ref
-from apis.problems import Invalid
-from apis.reasons import Reason
-from manager.dryrun.folder import Folder
-from manager.permits.snapshot.kinds import kinds_of
-from manager.permits.snapshot.placement import check_allowed, check_local, check_secrecy
-from manager.permits.snapshot.sources import GroupContext, mask_secrets
-from manager.render.documents import Document
-from policy.account import Accounts
+from copyhold.apis.intent import Group, Identity
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.problems import Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.dryrun.folder import Folder
+from copyhold.manager.permits.snapshot.kinds import kinds_of
+from copyhold.manager.permits.snapshot.placement import check_allowed, check_local, check_secrecy
+from copyhold.manager.permits.snapshot.sources import GroupContext, mask_secrets
+from copyhold.manager.render.documents import Document
+from copyhold.policy.account import Accounts
 
 RUNNER = Identity("solar", "runner")
 ACCOUNTS = Accounts(manager_namespace="copyhold-system")

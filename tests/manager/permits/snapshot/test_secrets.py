@@ -5,13 +5,13 @@ from typing import Any
 
 import pytest
 
-from apis.copyhold.resourcepermit import KIND
-from apis.kind import Kind
-from apis.meta import PARENT_EXTRA, Manifest
-from apis.problems import Blocked, Stale
-from apis.reasons import Reason
-from manager.permits.snapshot import secrets
-from policy.ssa.masking import mask_targets
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.kind import Kind
+from copyhold.apis.meta import PARENT_EXTRA, Manifest
+from copyhold.apis.problems import Blocked, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.manager.permits.snapshot import secrets
+from copyhold.policy.ssa.masking import mask_targets
 from tests.manager.permits.snapshot.setup import bench
 from tests.realserver.access import Access
 from tests.support.api import Api, ref

@@ -4,10 +4,10 @@ from datetime import UTC, datetime
 
 import pytest
 
-from apis.intent import Group
-from apis.problems import Invalid
-from manager.permits.validation.template import judge
-from manager.render.documents import Job
+from copyhold.apis.intent import Group
+from copyhold.apis.problems import Invalid
+from copyhold.manager.permits.validation.template import judge
+from copyhold.manager.render.documents import Job
 from tests.manager.permits.templates import SCHEMA, TARGET, everywhere, local
 from tests.support.rendering import Shared
 

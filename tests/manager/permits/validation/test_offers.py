@@ -4,9 +4,9 @@ import json
 
 import pytest
 
-from apis.meta import Manifest
-from manager.client.permits.terms import terms
-from manager.permits.validation.offers import LARGEST, offers
+from copyhold.apis.meta import Manifest
+from copyhold.manager.client.permits.terms import terms
+from copyhold.manager.permits.validation.offers import LARGEST, offers
 from tests.manager.permits.templates import TARGET, local, ready
 
 RBAC = "rbac.authorization.k8s.io/v1"

@@ -7,9 +7,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.problems import Invalid
-from manager.permits.validation import params
-from manager.permits.validation.params import check_schema, validate
+from copyhold.apis.problems import Invalid
+from copyhold.manager.permits.validation import params
+from copyhold.manager.permits.validation.params import check_schema, validate
 from tests.support.permit.schemas import of
 
 SCHEMA: dict[str, Any] = {

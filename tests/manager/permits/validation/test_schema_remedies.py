@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 
-from apis.problems import Invalid
-from manager.permits.validation import schema_keywords
-from manager.permits.validation.params import check_schema, validate
+from copyhold.apis.problems import Invalid
+from copyhold.manager.permits.validation import schema_keywords
+from copyhold.manager.permits.validation.params import check_schema, validate
 from tests.support.permit.schemas import of
 
 TEXT = {"type": "string"}

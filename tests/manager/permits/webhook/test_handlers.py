@@ -7,18 +7,18 @@ from datetime import UTC, datetime
 
 import pytest
 
-from apis.meta import GROUP, PARENT_EXTRA
-from manager.admission.certificates import LocalCertificates
-from manager.admission.server import Server
-from manager.admission.webhooks import Url
-from manager.app.connect import endpoint
-from manager.kube.client import ApiCluster
-from manager.permits.signing.keys import Keyring
-from manager.permits.webhook.handlers import handlers
-from manager.transport.client import Client
-from policy.permits.audit.trail import append, seal_text, verify
-from policy.permits.phases.lifecycle import Transition, await_review, create, fail
-from policy.permits.phases.snapshot import Snapshot
+from copyhold.apis.meta import GROUP, PARENT_EXTRA
+from copyhold.manager.admission.certificates import LocalCertificates
+from copyhold.manager.admission.server import Server
+from copyhold.manager.admission.webhooks import Url
+from copyhold.manager.app.connect import endpoint
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.permits.signing.keys import Keyring
+from copyhold.manager.permits.webhook.handlers import handlers
+from copyhold.manager.transport.client import Client
+from copyhold.policy.permits.audit.trail import append, seal_text, verify
+from copyhold.policy.permits.phases.lifecycle import Transition, await_review, create, fail
+from copyhold.policy.permits.phases.snapshot import Snapshot
 from tests.realserver.access import Access
 from tests.support.admission import judging, ours
 from tests.support.api import Api, Manifest, Reply, eventually, ref

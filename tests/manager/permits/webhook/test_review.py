@@ -12,18 +12,18 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.copyhold.resourcepermit import KIND
-from apis.intent import Group
-from apis.meta import PARENT_EXTRA, Manifest
-from apis.problems import Invalid, Unavailable
-from manager.permits.signing import ed25519
-from manager.permits.validation.template import KINDS, UNNAMED
-from manager.permits.webhook.review import PermitAdmission
-from policy.permits.approval.actors import actor_of
-from policy.permits.audit.trail import append, head, seal_text, verify
-from policy.permits.errors import Refused
-from policy.permits.phases.lifecycle import apply_request, await_review, create
-from policy.permits.phases.snapshot import Snapshot
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.intent import Group
+from copyhold.apis.meta import PARENT_EXTRA, Manifest
+from copyhold.apis.problems import Invalid, Unavailable
+from copyhold.manager.permits.signing import ed25519
+from copyhold.manager.permits.validation.template import KINDS, UNNAMED
+from copyhold.manager.permits.webhook.review import PermitAdmission
+from copyhold.policy.permits.approval.actors import actor_of
+from copyhold.policy.permits.audit.trail import append, head, seal_text, verify
+from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.phases.lifecycle import apply_request, await_review, create
+from copyhold.policy.permits.phases.snapshot import Snapshot
 from tests.manager.permits.templates import GLOBAL, LOCAL, everywhere, local, ready
 from tests.support.permit.webhook import NOW, never
 

@@ -12,16 +12,16 @@ import pytest
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from apis.copyhold.resourcepermit import KIND
-from apis.intent import Group
-from apis.kind import Kind
-from apis.meta import PARENT_EXTRA
-from apis.problems import Invalid
-from manager.admission.webhooks import PERMITS, TEMPLATES
-from manager.permits.webhook.review import PermitAdmission
-from policy.permits.audit.trail import append, seal_text, verify
-from policy.permits.phases.lifecycle import await_review, create
-from policy.permits.phases.snapshot import Snapshot
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.intent import Group
+from copyhold.apis.kind import Kind
+from copyhold.apis.meta import PARENT_EXTRA
+from copyhold.apis.problems import Invalid
+from copyhold.manager.admission.webhooks import PERMITS, TEMPLATES
+from copyhold.manager.permits.webhook.review import PermitAdmission
+from copyhold.policy.permits.audit.trail import append, seal_text, verify
+from copyhold.policy.permits.phases.lifecycle import await_review, create
+from copyhold.policy.permits.phases.snapshot import Snapshot
 from tests.manager.permits.templates import LOCAL, local, ready
 from tests.support.admission import ThreadedWebhook, asked, ours, outside
 from tests.support.api import Api, Manifest, ref

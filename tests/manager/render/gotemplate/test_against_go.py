@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from manager.render.gotemplate.functions import FUNCTIONS
+from copyhold.manager.render.gotemplate.functions import FUNCTIONS
 from tests.support.gotemplate import Case, Go, ours
 
 DATA = {

@@ -5,11 +5,11 @@ from typing import Any
 
 import pytest
 
-from manager.render import gogroup, gotexts
-from manager.render.gotemplate import capsule
-from manager.render.gotemplate.errors import TemplateError
-from manager.render.gotemplate.template import parse
-from manager.render.gotemplate.value import decoded
+from copyhold.manager.render import gogroup, gotexts
+from copyhold.manager.render.gotemplate import capsule
+from copyhold.manager.render.gotemplate.errors import TemplateError
+from copyhold.manager.render.gotemplate.template import parse
+from copyhold.manager.render.gotemplate.value import decoded
 
 YAML = [
     (None, "null"),

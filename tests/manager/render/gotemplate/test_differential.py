@@ -6,8 +6,8 @@ import pytest
 from hypothesis import HealthCheck, example, given, settings
 from hypothesis import strategies as st
 
-from manager.render.gotemplate.functions import FUNCTIONS
-from manager.render.gotemplate.sprig import FUNCTIONS as SPRIG
+from copyhold.manager.render.gotemplate.functions import FUNCTIONS
+from copyhold.manager.render.gotemplate.sprig import FUNCTIONS as SPRIG
 from tests.support.gotemplate import Case, Go, ours
 from tests.support.gotemplategrammar import DATA, broken, templates
 

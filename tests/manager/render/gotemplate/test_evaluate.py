@@ -2,9 +2,9 @@
 
 import pytest
 
-from manager.render.gotemplate.errors import TemplateError
-from manager.render.gotemplate.template import parse
-from manager.render.gotemplate.value import decoded
+from copyhold.manager.render.gotemplate.errors import TemplateError
+from copyhold.manager.render.gotemplate.template import parse
+from copyhold.manager.render.gotemplate.value import decoded
 
 DATA = decoded(
     {"name": "solar", "n": 2, "list": ["a", "b", None], "map": {"x": 1, "é": {"y": "deep"}}, "nothing": None, "empty": ""}

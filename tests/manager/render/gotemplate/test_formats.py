@@ -4,10 +4,10 @@ from typing import Any
 
 import pytest
 
-from manager.render.gotemplate.bounds import ExecutionBudget
-from manager.render.gotemplate.errors import CallError, Exceeded
-from manager.render.gotemplate.formats import sprint, sprintf, sprintln
-from manager.render.gotemplate.value import Int64, Map, Uint8, strings, zero
+from copyhold.manager.render.gotemplate.bounds import ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import CallError, Exceeded
+from copyhold.manager.render.gotemplate.formats import sprint, sprintf, sprintln
+from copyhold.manager.render.gotemplate.value import Int64, Map, Uint8, strings, zero
 
 INF, NAN = float("inf"), float("nan")
 

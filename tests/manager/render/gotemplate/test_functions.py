@@ -4,10 +4,10 @@ from datetime import UTC, datetime
 
 import pytest
 
-from manager.render.gotemplate.errors import TemplateError
-from manager.render.gotemplate.function import CallContext, TemplateFunction
-from manager.render.gotemplate.functions import FUNCTIONS
-from manager.render.gotemplate.template import parse
+from copyhold.manager.render.gotemplate.errors import TemplateError
+from copyhold.manager.render.gotemplate.function import CallContext, TemplateFunction
+from copyhold.manager.render.gotemplate.functions import FUNCTIONS
+from copyhold.manager.render.gotemplate.template import parse
 
 
 def test_all_functions_of_go_are_defined() -> None:

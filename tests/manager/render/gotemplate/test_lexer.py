@@ -2,8 +2,8 @@
 
 import pytest
 
-from manager.render.gotemplate.lexer import TokenKind, tokens
-from manager.render.gotemplate.template import parse
+from copyhold.manager.render.gotemplate.lexer import TokenKind, tokens
+from copyhold.manager.render.gotemplate.template import parse
 
 
 @pytest.mark.parametrize(

@@ -4,10 +4,10 @@ import re
 
 import pytest
 
-from manager.render.gotemplate.bounds import SOURCE, ExecutionBudget
-from manager.render.gotemplate.errors import Exceeded, TemplateError
-from manager.render.gotemplate.template import parse
-from manager.render.gotexts import ALL
+from copyhold.manager.render.gotemplate.bounds import SOURCE, ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import Exceeded, TemplateError
+from copyhold.manager.render.gotemplate.template import parse
+from copyhold.manager.render.gotexts import ALL
 
 
 @pytest.mark.parametrize(

@@ -2,8 +2,8 @@
 
 import pytest
 
-from manager.render.gotemplate.errors import TemplateError
-from manager.render.gotemplate.template import parse
+from copyhold.manager.render.gotemplate.errors import TemplateError
+from copyhold.manager.render.gotemplate.template import parse
 
 
 @pytest.mark.parametrize(

@@ -7,13 +7,13 @@ from typing import Any
 
 import pytest
 
-from manager.render.gotemplate.bounds import ExecutionBudget
-from manager.render.gotemplate.errors import TemplateError
-from manager.render.gotemplate.functions import FUNCTIONS as BUILTIN
-from manager.render.gotemplate.sprig import ABSENT, FUNCTIONS
-from manager.render.gotemplate.template import parse
-from manager.render.gotemplate.value import decoded
-from manager.render.wire import WorkerLimits
+from copyhold.manager.render.gotemplate.bounds import ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import TemplateError
+from copyhold.manager.render.gotemplate.functions import FUNCTIONS as BUILTIN
+from copyhold.manager.render.gotemplate.sprig import ABSENT, FUNCTIONS
+from copyhold.manager.render.gotemplate.template import parse
+from copyhold.manager.render.gotemplate.value import decoded
+from copyhold.manager.render.wire import WorkerLimits
 
 NOON = datetime(2026, 11, 30, 12, tzinfo=UTC)
 CYCLE = '{{ $d := dict }}{{ $_ := set $d "self" $d }}'

@@ -20,11 +20,11 @@ from cryptography.hazmat.primitives.serialization import (
     load_pem_private_key,
 )
 
-from manager.render.gotemplate.errors import TemplateError
-from manager.render.gotemplate.functions import FUNCTIONS as BUILTIN
-from manager.render.gotemplate.sprig import FUNCTIONS
-from manager.render.gotemplate.sprig.keys import allowing_dsa
-from manager.render.gotemplate.template import parse
+from copyhold.manager.render.gotemplate.errors import TemplateError
+from copyhold.manager.render.gotemplate.functions import FUNCTIONS as BUILTIN
+from copyhold.manager.render.gotemplate.sprig import FUNCTIONS
+from copyhold.manager.render.gotemplate.sprig.keys import allowing_dsa
+from copyhold.manager.render.gotemplate.template import parse
 from tests.support.gotemplate import Case, Go
 from tests.support.sprigrows import executed
 

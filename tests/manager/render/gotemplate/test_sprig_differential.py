@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from manager.render.gotemplate.sprig import ABSENT, FUNCTIONS
+from copyhold.manager.render.gotemplate.sprig import ABSENT, FUNCTIONS
 from tests.support.gotemplate import Go
 from tests.support.sprigrows import DRAWN, calls, case, executed, template, written
 

@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 
-from manager.render.gotemplate.bounds import ExecutionBudget
-from manager.render.gotemplate.errors import Exceeded
-from manager.render.gotemplate.value import (
+from copyhold.manager.render.gotemplate.bounds import ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import Exceeded
+from copyhold.manager.render.gotemplate.value import (
     MISSING,
     Int64,
     Map,

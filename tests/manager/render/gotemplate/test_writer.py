@@ -3,9 +3,9 @@
 import pytest
 import yaml
 
-from manager.render.gotemplate.bounds import ExecutionBudget
-from manager.render.gotemplate.errors import TemplateError
-from manager.render.gotemplate.template import parse
+from copyhold.manager.render.gotemplate.bounds import ExecutionBudget
+from copyhold.manager.render.gotemplate.errors import TemplateError
+from copyhold.manager.render.gotemplate.template import parse
 
 LIMIT = 10_000
 

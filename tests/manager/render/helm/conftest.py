@@ -11,8 +11,8 @@ from typing import Any
 
 import pytest
 
-from manager.render.helm.charts import ChartRef, Charts, Release
-from manager.transport.pki import authority, issue, serving
+from copyhold.manager.render.helm.charts import ChartRef, Charts, Release
+from copyhold.manager.transport.pki import authority, issue, serving
 from tests.helm.assets import find as find_3
 from tests.helm4.assets import find as find_4
 from tests.support.charts import Host, Registry, Repository, served

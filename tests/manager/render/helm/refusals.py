@@ -4,8 +4,8 @@ import json
 
 import pytest
 
-from apis.reasons import Reason
-from manager.render.helm.charts import ChartRef, Charts, RepositoryUnreachable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.render.helm.charts import ChartRef, Charts, RepositoryUnreachable
 from tests.support.charts import Login
 
 RIGHT = Login()

@@ -8,11 +8,11 @@ from urllib.parse import urlsplit
 import pytest
 import yaml
 
-from apis.meta import Manifest
-from apis.problems import Invalid, Unavailable
-from manager.render.helm.api_stub import ApiStub, Lookup
-from manager.render.helm.charts import Charts, Release
-from policy.kube.capabilities import Capabilities, ServedKind
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid, Unavailable
+from copyhold.manager.render.helm.api_stub import ApiStub, Lookup
+from copyhold.manager.render.helm.charts import Charts, Release
+from copyhold.policy.kube.capabilities import Capabilities, ServedKind
 from tests.manager.render.helm.conftest import MAJORS
 from tests.support.charts import Repository, chart
 

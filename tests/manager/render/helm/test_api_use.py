@@ -2,9 +2,9 @@
 
 import pytest
 
-from manager.render.helm.pull.api_use import MAX_FILE, MAX_GROUPS, MAX_TOTAL
-from manager.render.helm.pull.archive import inspect
-from manager.render.helm.pull.job import PullLimits
+from copyhold.manager.render.helm.pull.api_use import MAX_FILE, MAX_GROUPS, MAX_TOTAL
+from copyhold.manager.render.helm.pull.archive import inspect
+from copyhold.manager.render.helm.pull.job import PullLimits
 from tests.support.charts import chart
 
 HAS = '{{ .Capabilities.APIVersions.Has "a.io/v1/Thing" }}'

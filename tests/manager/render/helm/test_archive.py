@@ -8,9 +8,9 @@ import pytest
 from hypothesis import given
 from hypothesis.strategies import binary
 
-from manager.render.helm.pull.archive import inspect
-from manager.render.helm.pull.errors import InvalidChart
-from manager.render.helm.pull.job import PullLimits
+from copyhold.manager.render.helm.pull.archive import inspect
+from copyhold.manager.render.helm.pull.errors import InvalidChart
+from copyhold.manager.render.helm.pull.job import PullLimits
 from tests.support.charts import chart
 
 LIMITS = PullLimits(unpacked=1024 * 1024)

@@ -5,8 +5,8 @@ import subprocess
 
 import pytest
 
-from apis.problems import Problem
-from manager.render.helm.charts import ChartRef, Release
+from copyhold.apis.problems import Problem
+from copyhold.manager.render.helm.charts import ChartRef, Release
 from tests.manager.render.helm.refusals import refused
 from tests.support.charts import Registry, chart
 

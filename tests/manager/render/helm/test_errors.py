@@ -2,7 +2,7 @@
 
 import pytest
 
-from manager.render.helm.binary import MESSAGE, HelmLimits, summarize_error
+from copyhold.manager.render.helm.binary import MESSAGE, HelmLimits, summarize_error
 
 LIMITS = HelmLimits()
 

@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 from structlog.testing import capture_logs
 
-from manager.render.helm.charts import Charts, Release
-from manager.render.helm.pull.errors import Unreachable
-from manager.render.helm.pull.index import IndexEntry, entries
+from copyhold.manager.render.helm.charts import Charts, Release
+from copyhold.manager.render.helm.pull.errors import Unreachable
+from copyhold.manager.render.helm.pull.index import IndexEntry, entries
 from tests.manager.render.helm.refusals import refused
 from tests.support.charts import Answer, Repository, chart, served
 

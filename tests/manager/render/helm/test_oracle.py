@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 import yaml
 
-from apis.problems import Problem
-from manager.render.helm.charts import ChartRef, Charts, Release
+from copyhold.apis.problems import Problem
+from copyhold.manager.render.helm.charts import ChartRef, Charts, Release
 from tests.support.charts import Answer, Host, Registry, Repository, chart, served
 from tests.support.helm import Helm
 

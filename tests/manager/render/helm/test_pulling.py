@@ -12,9 +12,9 @@ from typing import Any
 import pytest
 from structlog.testing import capture_logs
 
-from apis.problems import Invalid, Problem
-from manager.render.helm.charts import ChartRef, Charts, Release
-from manager.render.helm.pull import job as pulling
+from copyhold.apis.problems import Invalid, Problem
+from copyhold.manager.render.helm.charts import ChartRef, Charts, Release
+from copyhold.manager.render.helm.pull import job as pulling
 from tests.manager.render.helm.refusals import RIGHT, WRONG, refused
 from tests.support.charts import Answer, Host, Login, Repository, chart, served
 

@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
-from manager.render.helm.charts import ChartRef, Charts, Release
-from manager.render.helm.pull.__main__ import answer
-from manager.render.helm.pull.job import PullJob
+from copyhold.manager.render.helm.charts import ChartRef, Charts, Release
+from copyhold.manager.render.helm.pull.__main__ import answer
+from copyhold.manager.render.helm.pull.job import PullJob
 from tests.manager.render.helm.refusals import RIGHT, refused
 from tests.support.charts import Answer, Host, Registry, Repository, chart, served
 

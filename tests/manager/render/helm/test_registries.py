@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-from apis.problems import Invalid
-from manager.render.helm.charts import ChartRef, Charts, Release
+from copyhold.apis.problems import Invalid
+from copyhold.manager.render.helm.charts import ChartRef, Charts, Release
 from tests.manager.render.helm.refusals import RIGHT, dockerconfig, refused
 from tests.support.charts import Answer, Registry, Repository, chart
 

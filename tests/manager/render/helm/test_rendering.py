@@ -7,11 +7,11 @@ from typing import Any
 import pytest
 import yaml
 
-from apis.problems import Blocked, Invalid
-from apis.reasons import Reason
-from manager.render.helm.binary import HelmLimits
-from manager.render.helm.charts import Charts, Release
-from manager.render.helm.pull import job as pulling
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.render.helm.binary import HelmLimits
+from copyhold.manager.render.helm.charts import Charts, Release
+from copyhold.manager.render.helm.pull import job as pulling
 from tests.manager.render.helm.conftest import MAJORS
 from tests.support.charts import Answer, Host, Repository, chart, served
 from tests.support.timeouts import scaled

@@ -8,12 +8,12 @@ from pathlib import Path
 
 import pytest
 
-from manager.render.helm.tempdir import TempDir
+from copyhold.manager.render.helm.tempdir import TempDir
 
 OTHER = """
 import sys, tempfile
 tempfile.tempdir = sys.argv[1]
-from manager.stakater.folder import Folder
+from copyhold.manager.stakater.folder import Folder
 folder = Folder()
 (folder.path / "1.tgz").write_text("pulled")
 print(folder.path, flush=True)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from manager.render.helm.pull.versions import choose
+from copyhold.manager.render.helm.pull.versions import choose
 
 VERSIONS = ("1.3.0", "1.4.0-rc.1", "1.4.0", "1.4.1-rc.1", "2.0.0-rc.1", "2.0.0")
 ACCEPTED = {

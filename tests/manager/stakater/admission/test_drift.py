@@ -4,12 +4,12 @@ from typing import Any
 
 import pytest
 
-from apis.intent import Identity
-from apis.meta import Manifest
-from apis.stakater.v2template import KIND as TEMPLATE
-from apis.stakater.v2templateinstance import KIND as INSTANCE
-from manager.controller.handlers import resource_of
-from manager.stakater.admission.drift import NAMESPACES, Drift
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import Manifest
+from copyhold.apis.stakater.v2template import KIND as TEMPLATE
+from copyhold.apis.stakater.v2templateinstance import KIND as INSTANCE
+from copyhold.manager.controller.handlers import resource_of
+from copyhold.manager.stakater.admission.drift import NAMESPACES, Drift
 from tests.support.objects import Objects
 from tests.support.outputs import UID, output
 

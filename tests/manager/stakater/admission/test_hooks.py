@@ -2,14 +2,14 @@
 
 import pytest
 
-from apis.intent import Family
-from apis.kind import EVERY, NATIVE
-from apis.meta import Manifest
-from apis.stakater import LEGACY, V1, V2
-from manager.admission.webhooks import EVERYWHERE, Url, WebhookScope
-from manager.stakater.admission.handlers import handlers
-from manager.stakater.admission.hooks import configurations
-from policy.account import Accounts
+from copyhold.apis.intent import Family
+from copyhold.apis.kind import EVERY, NATIVE
+from copyhold.apis.meta import Manifest
+from copyhold.apis.stakater import LEGACY, V1, V2
+from copyhold.manager.admission.webhooks import EVERYWHERE, Url, WebhookScope
+from copyhold.manager.stakater.admission.handlers import handlers
+from copyhold.manager.stakater.admission.hooks import configurations
+from copyhold.policy.account import Accounts
 from tests.support.objects import Objects
 
 PLACE = Url("127.0.0.1", 9443)

@@ -4,15 +4,15 @@ from typing import Any
 
 import pytest
 
-from apis.kind import Kind, find, kinds
-from apis.meta import Manifest
-from apis.stakater import LEGACY, V1
-from manager.controller.handlers import resource_of
-from manager.kube.interfaces import Resource
-from manager.stakater.admission.collection import CollectionWebhook
-from manager.stakater.admission.hooks import COLLECTOR
-from manager.stakater.admission.instances import InstanceWebhook
-from manager.stakater.admission.templates import TemplateWebhook
+from copyhold.apis.kind import Kind, find, kinds
+from copyhold.apis.meta import Manifest
+from copyhold.apis.stakater import LEGACY, V1
+from copyhold.manager.controller.handlers import resource_of
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.stakater.admission.collection import CollectionWebhook
+from copyhold.manager.stakater.admission.hooks import COLLECTOR
+from copyhold.manager.stakater.admission.instances import InstanceWebhook
+from copyhold.manager.stakater.admission.templates import TemplateWebhook
 from tests.support.objects import Objects
 
 MTO_TENANTS = Resource(LEGACY, "v1beta3", "Tenant", "tenants", namespaced=False)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from manager.render.pool import Renderer
+from copyhold.manager.render.pool import Renderer
 from tests.support import v1rendering
 
 

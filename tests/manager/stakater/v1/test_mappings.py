@@ -4,10 +4,10 @@ import base64
 
 import pytest
 
-from apis.problems import Blocked, Forbidden, Problem, Unavailable
-from apis.reasons import Reason
-from apis.stakater import LEGACY, V1
-from manager.reconcile.rendering.rendered import MappedObject, RenderedInstance
+from copyhold.apis.problems import Blocked, Forbidden, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.stakater import LEGACY, V1
+from copyhold.manager.reconcile.rendering.rendered import MappedObject, RenderedInstance
 from tests.support.v1rendering import CONFIG_MAPS, Bench, config, manifests
 
 

@@ -4,12 +4,12 @@ from dataclasses import replace
 
 import pytest
 
-from apis.meta import Manifest
-from apis.problems import Blocked, Invalid, Problem, Unavailable
-from apis.reasons import Reason
-from manager.render.helm.chart import ChartRef, Release
-from manager.stakater.library import library
-from manager.stakater.rendering import TemplateSource
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.render.helm.chart import ChartRef, Release
+from copyhold.manager.stakater.library import library
+from copyhold.manager.stakater.rendering import TemplateSource
 from tests.support.v1rendering import Bench, config, manifests
 
 REPOSITORY = {"name": "redis", "repoUrl": "https://charts.example.com", "version": "14.6.${PATCH}"}

@@ -2,11 +2,11 @@
 
 import pytest
 
-from apis.problems import Blocked, Invalid
-from apis.reasons import Reason
-from apis.stakater import LEGACY
-from manager.kube.interfaces import Resource
-from manager.reconcile.rendering.rendered import RenderedInstance
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.apis.stakater import LEGACY
+from copyhold.manager.kube.interfaces import Resource
+from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
 from tests.support.v1rendering import CONFIG_MAPS, Bench, config, manifests
 
 

@@ -5,16 +5,16 @@ from typing import Any
 
 import pytest
 
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.problems import Blocked, Invalid, Problem, Unavailable
-from apis.reasons import Reason
-from apis.record import SHARED, Record
-from manager.reconcile.planning.plan_context import UnitProblem
-from manager.reconcile.rendering.rendered import MappedObject, RenderedInstance
-from manager.reconcile.reporting.status import StatusInput
-from manager.render.documents import Document
-from manager.stakater.v1.report import report
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED, Record
+from copyhold.manager.reconcile.planning.plan_context import UnitProblem
+from copyhold.manager.reconcile.rendering.rendered import MappedObject, RenderedInstance
+from copyhold.manager.reconcile.reporting.status import StatusInput
+from copyhold.manager.render.documents import Document
+from copyhold.manager.stakater.v1.report import report
 from tests.support.build import record, want
 from tests.support.instances import single, spread, template
 

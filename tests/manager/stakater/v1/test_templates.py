@@ -7,16 +7,16 @@ from typing import cast
 
 import pytest
 
-from apis.kind import Parent, find
-from apis.meta import Manifest, Ref
-from apis.stakater import LEGACY, V1
-from manager.controller import status_loop
-from manager.controller.cache import Cache
-from manager.election.elector import NoElection
-from manager.kube.interfaces import Cluster, Resource
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.stakater.finalizers import desired_finalizers
-from manager.stakater.v1.templates import MAX_LISTED_USERS, V1TemplateLoop, blocked_message
+from copyhold.apis.kind import Parent, find
+from copyhold.apis.meta import Manifest, Ref
+from copyhold.apis.stakater import LEGACY, V1
+from copyhold.manager.controller import status_loop
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.election.elector import NoElection
+from copyhold.manager.kube.interfaces import Cluster, Resource
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.stakater.finalizers import desired_finalizers
+from copyhold.manager.stakater.v1.templates import MAX_LISTED_USERS, V1TemplateLoop, blocked_message
 from tests.support.instances import single, spread, template
 from tests.support.objects import Objects
 from tests.support.timeouts import scaled

@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Manifest
-from manager.render.pool import Renderer
+from copyhold.apis.meta import Manifest
+from copyhold.manager.render.pool import Renderer
 from tests.manager.stakater.v2.rendered import Bench
 
 

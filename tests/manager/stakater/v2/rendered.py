@@ -8,24 +8,24 @@ from typing import Any
 
 import orjson
 
-from apis.intent import Family, Identity
-from apis.kind import Parent
-from apis.meta import Key, Manifest, Ref
-from apis.problems import Problem
-from apis.stakater.v2templateinstance import KIND
-from manager.dryrun.folder import Folder, Found
-from manager.kube.interfaces import Actor
-from manager.reconcile.planning.index import TargetIndex
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.rendering.rendered import RenderedInstance
-from manager.reconcile.rendering.sources import Inputs, Source
-from manager.render.coercion import Schemas
-from manager.render.helm.charts import ChartRef, Release
-from manager.render.pool import Renderer
-from manager.stakater.rendering import TemplateSource, render_instances
-from policy.account import Accounts
-from policy.settings import ControllerSettings
-from policy.tenancy import select, tenancy
+from copyhold.apis.intent import Family, Identity
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.problems import Problem
+from copyhold.apis.stakater.v2templateinstance import KIND
+from copyhold.manager.dryrun.folder import Folder, Found
+from copyhold.manager.kube.interfaces import Actor
+from copyhold.manager.reconcile.planning.index import TargetIndex
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
+from copyhold.manager.reconcile.rendering.sources import Inputs, Source
+from copyhold.manager.render.coercion import Schemas
+from copyhold.manager.render.helm.charts import ChartRef, Release
+from copyhold.manager.render.pool import Renderer
+from copyhold.manager.stakater.rendering import TemplateSource, render_instances
+from copyhold.policy.account import Accounts
+from copyhold.policy.settings import ControllerSettings
+from copyhold.policy.tenancy import select, tenancy
 
 NOW = datetime(2026, 1, 31, 8, tzinfo=UTC)
 V2 = "templates.v2.stakater.com/v2alpha1"

@@ -5,13 +5,13 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Manifest
-from apis.problems import Blocked, Invalid
-from apis.reasons import Reason
-from manager.reconcile.rendering.rendered import RenderedInstance
-from manager.render.helm.archives import RepositoryUnreachable
-from manager.render.helm.chart import ChartRef
-from manager.render.helm.charts import Charts
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
+from copyhold.manager.render.helm.archives import RepositoryUnreachable
+from copyhold.manager.render.helm.chart import ChartRef
+from copyhold.manager.render.helm.charts import Charts
 from tests.manager.render.helm.conftest import LOOPBACK, helm_programs
 from tests.manager.stakater.v2.rendered import Bench, Recorder, helm, instance, secret, template
 from tests.support.charts import Host, Login, Repository, chart, served

@@ -6,14 +6,14 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Manifest
-from apis.problems import Unavailable
-from manager.render.helm.archives import RepositoryUnreachable
-from manager.render.pool import Renderer
-from manager.stakater.v2.check import check_template
-from policy.account import Accounts
-from policy.settings import ControllerSettings
-from policy.stakater.v2template import TemplateVerdict
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Unavailable
+from copyhold.manager.render.helm.archives import RepositoryUnreachable
+from copyhold.manager.render.pool import Renderer
+from copyhold.manager.stakater.v2.check import check_template
+from copyhold.policy.account import Accounts
+from copyhold.policy.settings import ControllerSettings
+from copyhold.policy.stakater.v2template import TemplateVerdict
 from tests.manager.stakater.v2.rendered import NOW, Bench, Recorder, helm, secret, template
 
 Make = Callable[..., Bench]

@@ -7,18 +7,18 @@ from typing import Any, cast
 
 import pytest
 
-from apis.meta import Key, Manifest
-from apis.problems import Blocked, Gone, Invalid, Problem, Stale, Unavailable
-from apis.reasons import Reason
-from manager.kube.interfaces import Applied, Cluster
-from manager.reconcile.context import Clock, ReconcileContext, Wait
-from manager.reconcile.planning.live import resource_of
-from manager.reconcile.planning.plan_context import UnitProblem
-from manager.reconcile.planning.planner import Proposal
-from manager.stakater.v2.dryrun import DryRunVerdict, dry_run
-from policy.plan.decide import Decision, Verb, decide
-from policy.plan.order import Plan, in_apply_order
-from policy.ssa.payload import Desired
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Blocked, Gone, Invalid, Problem, Stale, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.manager.kube.interfaces import Applied, Cluster
+from copyhold.manager.reconcile.context import Clock, ReconcileContext, Wait
+from copyhold.manager.reconcile.planning.live import resource_of
+from copyhold.manager.reconcile.planning.plan_context import UnitProblem
+from copyhold.manager.reconcile.planning.planner import Proposal
+from copyhold.manager.stakater.v2.dryrun import DryRunVerdict, dry_run
+from copyhold.policy.plan.decide import Decision, Verb, decide
+from copyhold.policy.plan.order import Plan, in_apply_order
+from copyhold.policy.ssa.payload import Desired
 from tests.support.build import INSTANCE, SHARED_MANAGER, hold, item, live, record, want
 
 

@@ -5,11 +5,11 @@ from typing import Any
 
 import pytest
 
-from apis.intent import WriteOptions
-from apis.meta import Manifest
-from apis.problems import Blocked, Invalid
-from apis.reasons import Reason
-from manager.reconcile.rendering.rendered import RenderedInstance, ResolvedParameter
+from copyhold.apis.intent import WriteOptions
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked, Invalid
+from copyhold.apis.reasons import Reason
+from copyhold.manager.reconcile.rendering.rendered import RenderedInstance, ResolvedParameter
 from tests.manager.stakater.v2.rendered import Bench, config_map, instance, namespace, secret, template
 
 Make = Callable[..., Bench]

@@ -5,20 +5,20 @@ from typing import Any, cast
 
 import pytest
 
-from apis.kind import Parent
-from apis.meta import Manifest
-from apis.problems import Blocked
-from apis.reasons import Reason
-from apis.stakater.v2templateinstance import KIND
-from manager.kube.resources import CONFIG_MAPS, NAMESPACES
-from manager.reconcile.last_plan import LastPlan
-from manager.reconcile.rendering.rendered import RenderedInstance, ResolvedParameter
-from manager.reconcile.rendering.sources import Source
-from manager.reconcile.state import ParentState
-from manager.reconcile.storage.inventory import Inventory
-from manager.stakater.v2.outputs import OutputValues, parameters_of
-from manager.stakater.v2.report import build_status, resolved_parameters
-from policy.stakater.v2status import Summary, failure_of
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Blocked
+from copyhold.apis.reasons import Reason
+from copyhold.apis.stakater.v2templateinstance import KIND
+from copyhold.manager.kube.resources import CONFIG_MAPS, NAMESPACES
+from copyhold.manager.reconcile.last_plan import LastPlan
+from copyhold.manager.reconcile.rendering.rendered import RenderedInstance, ResolvedParameter
+from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.manager.stakater.v2.outputs import OutputValues, parameters_of
+from copyhold.manager.stakater.v2.report import build_status, resolved_parameters
+from copyhold.policy.stakater.v2status import Summary, failure_of
 from tests.support.build import record
 
 NOW = "2026-09-01T10:00:00Z"

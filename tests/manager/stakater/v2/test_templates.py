@@ -8,18 +8,18 @@ from typing import cast
 
 import pytest
 
-from apis.kind import Parent
-from apis.meta import Key, Manifest, Ref
-from apis.problems import Unavailable
-from apis.stakater.v2template import KIND
-from apis.stakater.v2templateinstance import KIND as INSTANCE
-from manager.controller.cache import Cache
-from manager.election.elector import NoElection
-from manager.kube.interfaces import Cluster, Resource
-from manager.reconcile.planning.plan_context import PlanContext
-from manager.stakater.v2 import templates
-from manager.stakater.v2.templates import REVALIDATE_DELAY, V2TemplateLoop
-from policy.stakater.v2template import TemplateVerdict
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.problems import Unavailable
+from copyhold.apis.stakater.v2template import KIND
+from copyhold.apis.stakater.v2templateinstance import KIND as INSTANCE
+from copyhold.manager.controller.cache import Cache
+from copyhold.manager.election.elector import NoElection
+from copyhold.manager.kube.interfaces import Cluster, Resource
+from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.stakater.v2 import templates
+from copyhold.manager.stakater.v2.templates import REVALIDATE_DELAY, V2TemplateLoop
+from copyhold.policy.stakater.v2template import TemplateVerdict
 from tests.support.objects import Objects
 from tests.support.timeouts import scaled
 

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import Any
 
-from policy import cel
+from copyhold.policy import cel
 
 
 def evaluate(text: str, bindings: Mapping[str, Any] | None = None, budget: cel.Budget | None = None) -> Any:

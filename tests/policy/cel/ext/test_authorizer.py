@@ -5,9 +5,17 @@ from typing import Any
 
 import pytest
 
-from policy.cel import Budget, CelError, Environment, Exhausted, default
-from policy.cel.ext.authorizer import AUTHORIZER, COST, RESOURCE_CHECK, Attributes, Authorizer, NoDecision, request_resource
-from policy.cel.program import program
+from copyhold.policy.cel import Budget, CelError, Environment, Exhausted, default
+from copyhold.policy.cel.ext.authorizer import (
+    AUTHORIZER,
+    COST,
+    RESOURCE_CHECK,
+    Attributes,
+    Authorizer,
+    NoDecision,
+    request_resource,
+)
+from copyhold.policy.cel.program import program
 
 
 def asked(text: str, check: Callable[[Attributes], tuple[bool, str]], budget: Budget | None = None) -> Any:

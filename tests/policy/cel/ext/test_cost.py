@@ -4,8 +4,8 @@ import tracemalloc
 
 import pytest
 
-from policy.cel import LIMIT, Budget, CelError, Exhausted
-from policy.cel.ext import LIBRARIES
+from copyhold.policy.cel import LIMIT, Budget, CelError, Exhausted
+from copyhold.policy.cel.ext import LIBRARIES
 from tests.policy.cel.ext.evaluation import evaluate
 
 LONG = "a" * 1_000_000

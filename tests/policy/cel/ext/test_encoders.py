@@ -4,8 +4,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from policy.cel import Budget, CelError
-from policy.cel.ext import encoders
+from copyhold.policy.cel import Budget, CelError
+from copyhold.policy.cel.ext import encoders
 from tests.policy.cel.ext.evaluation import evaluate
 
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from policy.cel import CelError
-from policy.cel.ext.formats import CHECKS
+from copyhold.policy.cel import CelError
+from copyhold.policy.cel.ext.formats import CHECKS
 from tests.policy.cel.ext.evaluation import evaluate
 
 GOOD = {

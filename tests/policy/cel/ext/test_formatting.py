@@ -2,7 +2,7 @@
 
 import pytest
 
-from policy.cel import CelError, Exhausted
+from copyhold.policy.cel import CelError, Exhausted
 from tests.policy.cel.ext.evaluation import evaluate
 
 

@@ -4,8 +4,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from policy.cel import CelError
-from policy.cel.ext import cidr, ip
+from copyhold.policy.cel import CelError
+from copyhold.policy.cel.ext import cidr, ip
 from tests.policy.cel.ext.evaluation import evaluate
 
 

@@ -6,10 +6,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from policy.cel import Budget, CelError
-from policy.cel.ext import lists
-from policy.cel.ext.seen import Seen
-from policy.cel.values import UInt, equal
+from copyhold.policy.cel import Budget, CelError
+from copyhold.policy.cel.ext import lists
+from copyhold.policy.cel.ext.seen import Seen
+from copyhold.policy.cel.values import UInt, equal
 from tests.policy.cel.ext.evaluation import evaluate
 
 VALUES = st.one_of(

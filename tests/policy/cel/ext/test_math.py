@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from policy.cel import CelError
-from policy.cel.ext import math as ours
+from copyhold.policy.cel import CelError
+from copyhold.policy.cel.ext import math as ours
 from tests.policy.cel.ext.evaluation import evaluate
 
 INTS = st.integers(-(2**63), 2**63 - 1)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from policy.cel import CelError
+from copyhold.policy.cel import CelError
 from tests.policy.cel.ext.evaluation import evaluate
 
 

@@ -4,8 +4,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from policy.cel import Budget, CelError, Exhausted
-from policy.cel.ext import regex
+from copyhold.policy.cel import Budget, CelError, Exhausted
+from copyhold.policy.cel.ext import regex
 from tests.policy.cel.ext.evaluation import evaluate
 
 ABSENT = "absent"

@@ -4,8 +4,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from policy.cel import Budget, CelError
-from policy.cel.ext import semver
+from copyhold.policy.cel import Budget, CelError
+from copyhold.policy.cel.ext import semver
 from tests.policy.cel.ext.evaluation import evaluate
 
 ORDERED = ["0.0.1", "0.9.0", "1.0.0-1", "1.0.0-2", "1.0.0-10", "1.0.0-a", "1.0.0-a.1", "1.0.0-a.b", "1.0.0-b", "1.0.0", "1.10.0"]

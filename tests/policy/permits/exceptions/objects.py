@@ -2,14 +2,14 @@
 
 from dataclasses import replace
 
-from policy.permits.exceptions.permit import record_after
-from policy.permits.exceptions.record import annotation
-from policy.plan.decision import Decision, Item, Owner, Verb
-from policy.ssa.entries import entries_of, with_entries
-from policy.ssa.field_sets import as_tree
-from policy.ssa.origin import PERMIT_MANAGER
-from policy.ssa.ownership import observe
-from policy.ssa.payload import annotated, payload
+from copyhold.policy.permits.exceptions.permit import record_after
+from copyhold.policy.permits.exceptions.record import annotation
+from copyhold.policy.plan.decision import Decision, Item, Owner, Verb
+from copyhold.policy.ssa.entries import entries_of, with_entries
+from copyhold.policy.ssa.field_sets import as_tree
+from copyhold.policy.ssa.origin import PERMIT_MANAGER
+from copyhold.policy.ssa.ownership import observe
+from copyhold.policy.ssa.payload import annotated, payload
 from tests.support.build import want
 
 BARE = {key: want().manifest[key] for key in ("apiVersion", "kind", "metadata")}

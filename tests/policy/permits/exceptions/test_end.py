@@ -3,7 +3,7 @@
 import orjson
 import pytest
 
-from apis.meta import (
+from copyhold.apis.meta import (
     ADDED_PREFIX,
     MANAGED,
     ORIGIN_PREFIX,
@@ -13,12 +13,12 @@ from apis.meta import (
     SHARED_PREFIX,
     TARGET_PREFIX,
 )
-from policy.permits.exceptions.end import ended, removal_patch, with_earlier_owners
-from policy.permits.exceptions.record import annotation, records_of
-from policy.ssa.entries import entries_of
-from policy.ssa.field_sets import fields_of
-from policy.ssa.ownership import pointer
-from policy.ssa.payload import annotated
+from copyhold.policy.permits.exceptions.end import ended, removal_patch, with_earlier_owners
+from copyhold.policy.permits.exceptions.record import annotation, records_of
+from copyhold.policy.ssa.entries import entries_of
+from copyhold.policy.ssa.field_sets import fields_of
+from copyhold.policy.ssa.ownership import pointer
+from copyhold.policy.ssa.payload import annotated
 from tests.policy.permits.exceptions.objects import applied, data, entry, item, marked, owned, permit, plain
 from tests.support.build import want
 

@@ -5,12 +5,12 @@ from datetime import UTC, datetime
 
 import pytest
 
-from apis.copyhold.resourcepermit import KIND
-from apis.kind import Parent
-from apis.meta import Key
-from policy.permits.exceptions.parent import ParentSide
-from policy.permits.exceptions.permit import PermitSide
-from policy.plan.exception_hooks import with_overrides
+from copyhold.apis.copyhold.resourcepermit import KIND
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
+from copyhold.policy.permits.exceptions.parent import ParentSide
+from copyhold.policy.permits.exceptions.permit import PermitSide
+from copyhold.policy.plan.exception_hooks import with_overrides
 from tests.policy.permits.exceptions.objects import applied, data, entry, owned, permit, plain
 from tests.support.build import OTHER, OWNER, hold, item, live, parent, want
 

@@ -3,9 +3,9 @@
 from base64 import b64decode
 from typing import Any
 
-from apis.meta import KEEP_GENERATED
-from manager.stakater.generated.store import DATA_KEY, RENDERING_OF
-from policy.stakater.generated.stored import decode
+from copyhold.apis.meta import KEEP_GENERATED
+from copyhold.manager.stakater.generated.store import DATA_KEY, RENDERING_OF
+from copyhold.policy.stakater.generated.stored import decode
 from tests.support.api import Manifest, eventually, ref
 from tests.support.crds import conditions_of
 from tests.support.templates import LEGACY, V1, TemplateStage, labelled

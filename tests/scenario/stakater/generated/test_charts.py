@@ -7,9 +7,9 @@ import orjson
 import pytest
 import yaml
 
-from apis.meta import KEEP_GENERATED, ROTATE_GENERATED
-from manager.kube.client import ApiCluster
-from policy.stakater.generated import values
+from copyhold.apis.meta import KEEP_GENERATED, ROTATE_GENERATED
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.policy.stakater.generated import values
 from tests.scenario.cases import widgets
 from tests.support import velero
 from tests.support.api import eventually, ref

@@ -6,11 +6,11 @@ from typing import Any
 
 import pytest
 
-from apis.instance_keys import INSTANCE_REF
-from apis.meta import KEEP_GENERATED, RBAC, ROTATE_GENERATED, Manifest
-from apis.problems import Forbidden
-from manager.kube.client import ApiCluster
-from manager.stakater.generated.store import sweep_renderings
+from copyhold.apis.instance_keys import INSTANCE_REF
+from copyhold.apis.meta import KEEP_GENERATED, RBAC, ROTATE_GENERATED, Manifest
+from copyhold.apis.problems import Forbidden
+from copyhold.manager.kube.client import ApiCluster
+from copyhold.manager.stakater.generated.store import sweep_renderings
 from tests.scenario.stakater.generated.database import GOTEMPLATE, Database
 from tests.support.api import eventually, ref
 from tests.support.stage import group

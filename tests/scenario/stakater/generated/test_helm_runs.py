@@ -2,8 +2,8 @@
 
 import pytest
 
-from apis.meta import KEEP_GENERATED
-from manager.render.helm.charts import Charts
+from copyhold.apis.meta import KEEP_GENERATED
+from copyhold.manager.render.helm.charts import Charts
 from tests.scenario.cases import widgets
 from tests.support.api import ref
 from tests.support.stakater import generating_charts

@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
-from apis.meta import ROTATE_GENERATED
-from manager.kube.client import ApiCluster
+from copyhold.apis.meta import ROTATE_GENERATED
+from copyhold.manager.kube.client import ApiCluster
 from tests.scenario.stakater.generated.database import Database
 from tests.support import velero
 from tests.support.api import Manifest, eventually, ref

@@ -3,7 +3,7 @@
 import pytest
 import yaml
 
-from policy.substitution import TENANT_LABEL
+from copyhold.policy.substitution import TENANT_LABEL
 from tests.scenario.stakater.v1.published import LIMITS, deny_cross_traffic, limit_range, limits_at, limits_of, pull_secret
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import LABEL

@@ -2,7 +2,7 @@
 
 import pytest
 
-from policy.stakater.v1status import V1State
+from copyhold.policy.stakater.v1status import V1State
 from tests.support.api import ref
 from tests.support.interleaving import Interleaved
 from tests.support.stakater.cleanup import SETTINGS, at, role

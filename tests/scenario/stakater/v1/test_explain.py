@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from apis.meta import Manifest
-from manager.cli.commands import main
+from copyhold.apis.meta import Manifest
+from copyhold.manager.cli.commands import main
 from tests.realserver.access import Access
 from tests.support.stage import config_map
 from tests.support.templates import LEGACY, V1, TemplateStage, labelled

@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.stakater import VERSION
+from copyhold.apis.stakater import VERSION
 from tests.scenario.stakater.v1.published import CIDR, CIDR_PARAMETER, deny_cross_traffic, pull_secret
 from tests.support.api import Manifest, ref
 from tests.support.stage import config_map, group

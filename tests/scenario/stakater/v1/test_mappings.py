@@ -2,7 +2,7 @@
 
 import pytest
 
-from policy.substitution import TENANT_LABEL
+from copyhold.policy.substitution import TENANT_LABEL
 from tests.scenario.stakater.v1.published import pull_secret
 from tests.support.api import Manifest, ref
 from tests.support.stage import config_map

@@ -27,8 +27,8 @@ def test_a_key_that_an_earlier_release_retained_is_removed(stage: TemplateStage,
     template = stage.template("app", secret | {"stringData": {"old": "1", "new": "1"}}, other)
     live = ref("v1", "Secret", "login", stage.home)
     with monkeypatch.context() as earlier:
-        earlier.setattr("policy.stakater.v1apply.data_fields", lambda _: ())
-        earlier.setattr("policy.ssa.dropped.data_fields", lambda _: ())
+        earlier.setattr("copyhold.policy.stakater.v1apply.data_fields", lambda _: ())
+        earlier.setattr("copyhold.policy.ssa.dropped.data_fields", lambda _: ())
         manager = stage.manager()
         stage.deployed(stage.instance("app", template, stage.home, sync=True))
         stage.retext(template, secret | {"stringData": {"new": "2"}}, other)

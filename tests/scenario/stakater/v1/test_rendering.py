@@ -4,7 +4,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from policy.substitution import TENANT_LABEL
+from copyhold.policy.substitution import TENANT_LABEL
 from tests.scenario.stakater.v1.published import (
     CIDR,
     CIDR_PARAMETER,

@@ -7,8 +7,8 @@ from functools import partial
 
 import pytest
 
-from apis.meta import PARENT_PREFIX
-from manager.controller.controller import Controller
+from copyhold.apis.meta import PARENT_PREFIX
+from copyhold.manager.controller.controller import Controller
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import RunningController
 from tests.support.stage import config_map

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 import pytest
 import uvloop
 
-from manager.render.pool import Renderer
+from copyhold.manager.render.pool import Renderer
 from tests.realserver.access import Access
 from tests.support.api import Api
 from tests.support.faults import Fault, Once, kill_after

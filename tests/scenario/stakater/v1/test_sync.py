@@ -4,7 +4,7 @@ from functools import partial
 
 import pytest
 
-from manager.kube.interfaces import Event, Resource
+from copyhold.manager.kube.interfaces import Event, Resource
 from tests.support.api import Manifest, ref
 from tests.support.lagging_watches import LaggingWatches
 from tests.support.stage import config_map

@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from manager.stakater.families import DROP_IN
-from policy.account import Accounts
+from copyhold.manager.stakater.families import DROP_IN
+from copyhold.policy.account import Accounts
 from tests.support.api import Manifest, eventually, ref
 from tests.support.stage import config_map
 from tests.support.templates import LEGACY, V1, TemplateStage, labelled

@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.problems import Forbidden, Unavailable
+from copyhold.apis.problems import Forbidden, Unavailable
 from tests.support.api import Manifest, ref
 from tests.support.faults import Call, Fault, Faulty, fail
 from tests.support.stage import config_map

@@ -4,9 +4,9 @@ import asyncio
 
 import pytest
 
-from manager.client.install import uninstall
-from manager.client.install.release import whoami
-from manager.client.install.uninstall import UninstallFailure
+from copyhold.manager.client.install import uninstall
+from copyhold.manager.client.install.release import whoami
+from copyhold.manager.client.install.uninstall import UninstallFailure
 from tests.realserver.access import Access
 from tests.support.api import Manifest, ref
 from tests.support.ownership import holders, marks

@@ -5,8 +5,8 @@ from functools import partial
 
 import pytest
 
-from manager.kube.interfaces import Event, Resource
-from manager.kube.resources import NAMESPACES
+from copyhold.manager.kube.interfaces import Event, Resource
+from copyhold.manager.kube.resources import NAMESPACES
 from tests.support.api import ref
 from tests.support.lagging_watches import LaggingWatches, Unseen
 from tests.support.templates import TemplateStage

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 import uvloop
 
-from manager.controller.queue import Queue
+from copyhold.manager.controller.queue import Queue
 from tests.realserver.access import Access
 from tests.support.api import Api
 from tests.support.faults import Fault, Once, kill_after

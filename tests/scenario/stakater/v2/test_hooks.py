@@ -28,7 +28,7 @@ def test_hooks_are_reported_and_those_of_an_earlier_release_lose_no_data(
     url = f"https://127.0.0.1:{serve(repository).port}"
     source = {"chart": {"repository": {"url": url, "name": "app", "version": "1.0.0"}}}
     with monkeypatch.context() as earlier:
-        earlier.setattr("manager.stakater.v2.documents.is_hook", lambda _: False)
+        earlier.setattr("copyhold.manager.stakater.v2.documents.is_hook", lambda _: False)
         stage.manager(charts=helm)
         template = stage.v2_template("app", stage.home, helm=source, sync={"mode": "revert"})
         instance = stage.v2_instance("app", template, stage.home)

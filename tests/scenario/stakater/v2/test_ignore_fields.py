@@ -2,8 +2,8 @@
 
 import pytest
 
-from apis.instance_keys import STRICT
-from policy.stakater.v2labels import INSTANCE_NAME, INSTANCE_REF, INSTANCE_UID
+from copyhold.apis.instance_keys import STRICT
+from copyhold.policy.stakater.v2labels import INSTANCE_NAME, INSTANCE_REF, INSTANCE_UID
 from tests.support.api import Manifest
 from tests.support.templates import OUTPUT_FINALIZER, TemplateStage
 from tests.support.v2 import becomes, config, edit, settings

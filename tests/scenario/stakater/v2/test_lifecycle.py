@@ -2,8 +2,8 @@
 
 import pytest
 
-from apis.intent import Family
-from policy.account import Accounts
+from copyhold.apis.intent import Family
+from copyhold.policy.account import Accounts
 from tests.support.api import ref
 from tests.support.templates import V2, TemplateStage
 from tests.support.v2 import (

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from apis.problems import Unavailable
+from copyhold.apis.problems import Unavailable
 from tests.scenario.cases.widgets import definition, install, version, widget
 from tests.support.api import Manifest, eventually
 from tests.support.faults import Call, Fault, Faulty, fail

@@ -5,8 +5,8 @@ from typing import Any
 import pytest
 from structlog.testing import capture_logs
 
-from apis.intent import Family, Identity
-from policy.account import Accounts
+from copyhold.apis.intent import Family, Identity
+from copyhold.policy.account import Accounts
 from tests.support.api import Manifest, eventually, ref
 from tests.support.policies import refused
 from tests.support.stakater.parameter_sources import PARAMETERS, REVERT, TEXT, secret
@@ -197,7 +197,9 @@ def test_named_service_account_must_list_the_namespaces_of_a_selector(stage: Tem
 @pytest.mark.soak
 def test_source_beyond_the_watch_limit_is_reported(stage: TemplateStage, monkeypatch: pytest.MonkeyPatch) -> None:
     """The limit applies only if the watch of all namespaces is refused."""
-    monkeypatch.setattr("manager.controller.source_watches.SourceWatches._is_refused", lambda _self, query: not query.namespace)
+    monkeypatch.setattr(
+        "copyhold.manager.controller.source_watches.SourceWatches._is_refused", lambda _self, query: not query.namespace
+    )
     stage.manager(streams=0)
     template = stage.v2_template("app", stage.home, TEXT, parameters=PARAMETERS, sync=REVERT)
     instance = stage.v2_instance("app", template, stage.home, secret(stage, "s3cret"))

@@ -4,7 +4,7 @@ from unittest.mock import patch
 
 import pytest
 
-from policy.ssa.lineage import NO_LINEAGE
+from copyhold.policy.ssa.lineage import NO_LINEAGE
 from tests.support.api import ref
 from tests.support.stakater.parameter_sources import PARAMETERS, REVERT, TEXT, secret
 from tests.support.user_plans import planned
@@ -16,7 +16,7 @@ def test_the_old_value_of_a_target_without_lineage(stage, server, tmp_path, show
     stage.manager()
     template = stage.v2_template("app", stage.home, TEXT, parameters=PARAMETERS, sync=REVERT)
     given = {"name": "a", "value": "old"} if shown else secret(stage, "old")
-    with patch("manager.reconcile.rendering.desired._lineage", return_value=NO_LINEAGE):
+    with patch("copyhold.manager.reconcile.rendering.desired._lineage", return_value=NO_LINEAGE):
         stage.phase(instance := stage.v2_instance("app", template, stage.home, given))
     spec = instance["spec"] | {"parameters": [{"name": "a", "value": "new"}]}
     name = instance["metadata"]["name"]

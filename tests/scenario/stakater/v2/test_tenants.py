@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from apis.meta import TENANT_LABEL
+from copyhold.apis.meta import TENANT_LABEL
 from tests.support.api import ref
 from tests.support.stage import config_map
 from tests.support.templates import TemplateStage
