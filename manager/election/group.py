@@ -8,7 +8,6 @@ from copyhold.apis.kind import NATIVE, Kind
 from copyhold.apis.meta import GROUP, Manifest
 from copyhold.apis.values import value_class
 from copyhold.policy.election.leases import MEMBER_PREFIX, SHARD_PREFIX
-from copyhold.policy.election.placeholders import PLACEHOLDERS
 
 LABEL = f"{GROUP}/crowd"
 FAMILIES = f"{GROUP}/families"
@@ -50,7 +49,7 @@ class ElectionGroup:
         """The members of this group that serve other API groups. A shard may assign them a parent that they do not reconcile."""
         members = (lease for lease in leases if self.has(lease) and lease["metadata"]["name"].startswith(MEMBER_PREFIX))
         holders = {(each.get("spec") or {}).get("holderIdentity") for each in members if served_by(each) != self.families}
-        return sorted(holder for holder in holders if holder and holder not in PLACEHOLDERS)
+        return sorted(holder for holder in holders if holder)
 
     def named(self, lease: str) -> str:
         """The name of a Lease on the server, from its name in `policy.election`."""

@@ -31,21 +31,21 @@ from copyhold.policy.election.leases import (
     LeasePhase,
     LeaseVerb,
     Terms,
-    is_joining,
+    awaited_members,
     is_released,
+    member_name,
     observe,
     on_drained,
     on_event,
     on_failure,
     on_response,
     open_until,
-    own_member_names,
     sent,
     step,
     stopping,
 )
 from copyhold.policy.kube.history import marks_of, rewound
-from copyhold.policy.upgrade.leases import CURRENT_PROTOCOL, PROTOCOL, is_outdated
+from copyhold.policy.upgrade.leases import CURRENT_PROTOCOL, OUTDATED, PROTOCOL, is_outdated
 
 Clock = Callable[[], float]
 Connect = Callable[[], AbstractAsyncContextManager[Cluster]]
@@ -163,6 +163,7 @@ class LeaseElector:
         self._view = ElectionState(self.identity, shards, terms)
         self._reported_tenures: dict[int, float] = {}  # the tenures that the main loop knows of
         self._strangers: list[str] = []
+        self._outdated: list[str] = []
         self._stop_by: float | None = None
         self._thread = threading.Thread(target=self._main, name="leases", daemon=True)
         self._draining: set[asyncio.Task[None]] = set()
@@ -201,9 +202,11 @@ class LeaseElector:
             return []
 
         now = self._clock()
+        if outdated := awaited_members(view, now):
+            return [f"this replica does not join {', '.join(outdated)}: {OUTDATED}"]
         failures = self._attempts.failing(now, self._terms.lease)
-        if not failures and is_joining(view, now):
-            return ["this replica has not written its member Leases yet"]
+        if not failures and not view.looked:
+            return ["this replica has not read the Leases yet"]
         return failures
 
     async def wait(self) -> None:
@@ -291,6 +294,7 @@ class LeaseElector:
                 self._set_view(observe(self._view, leases, asked, self._clock()))
                 self._wake.set()
                 self._warn_of_strangers(self._group.strangers(listing.items))
+                self._warn_of_outdated(awaited_members(self._view, self._clock()))
                 await self._watch_briefly(cluster, resource, listing.resource_version)
             except (Problem, TimeoutError) as problem:
                 if reported != (reported := str(problem) or "no answer in time"):
@@ -325,6 +329,11 @@ class LeaseElector:
             remedy = "give all of them the same --family, or give each its own kinds with --kind"
             log.warning("replicas with another --family share these Leases", replicas=strangers, remedy=remedy)
         self._strangers = strangers
+
+    def _warn_of_outdated(self, outdated: list[str]) -> None:
+        if outdated and outdated != self._outdated:
+            log.error("this replica does not join the others", replicas=outdated, message=OUTDATED)
+        self._outdated = outdated
 
     async def _run_protocol(self, cluster: Cluster, resource: Resource) -> None:
         """Decide and act until all Leases are released. A slow request delays no other Lease."""
@@ -374,7 +383,7 @@ class LeaseElector:
             if before is not None:
                 with suppress(Gone):
                     name = self._group.named(action.name)
-                    own = action.name in own_member_names(self._view)
+                    own = action.name == member_name(self.identity)
                     version = "" if own else before.version  # another member may have renewed its Lease
                     await cluster.delete(resource, self._namespace, name, uid=before.uid, resource_version=version)
             return None
@@ -405,7 +414,7 @@ class LeaseElector:
             "kind": "Lease",
             "metadata": metadata,
             "spec": {
-                "holderIdentity": "" if action.do is LeaseVerb.RELEASE else action.placeholder or self.identity,
+                "holderIdentity": "" if action.do is LeaseVerb.RELEASE else self.identity,
                 "leaseDurationSeconds": ceil(self._terms.lease),
                 "acquireTime": stamp if taken or not before.acquired else before.acquired,
                 "renewTime": stamp,

@@ -5,7 +5,6 @@ from datetime import datetime, timedelta
 
 from copyhold.apis.meta import Manifest
 from copyhold.policy.election.leases import MEMBER_PREFIX, SHARD_PREFIX
-from copyhold.policy.election.placeholders import PLACEHOLDERS
 
 SKEW = 30.0
 """Seconds by which the clocks of this machine and of the controller may differ."""
@@ -22,4 +21,4 @@ def alive(leases: Iterable[Manifest], now: datetime) -> list[str]:
         bound = timedelta(seconds=(spec.get("leaseDurationSeconds") or 0) + SKEW)
         if renewed and now - datetime.fromisoformat(renewed) <= bound:
             found.add(spec["holderIdentity"])
-    return sorted(found.difference(PLACEHOLDERS))
+    return sorted(found)

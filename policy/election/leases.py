@@ -10,8 +10,7 @@ to a Lease by resourceVersion:
 
 A fence limits only when a write is sent. A write that reached the server in time may still be executed later.
 
-An outdated member (`policy/upgrade/leases.py`) must not gain a shard. While one is alive, each current replica also writes
-a member Lease for each of the `placeholders`. They change only the assignment, so the guarantees above do not depend on them.
+An outdated member must not gain a shard, and each change of the members can give it one. A replica therefore does not join beside it.
 """
 
 from collections.abc import Iterable, Mapping
@@ -21,7 +20,6 @@ from enum import Enum, auto
 from copyhold.apis.meta import older
 from copyhold.apis.values import value_class
 from copyhold.policy.election.membership import owner
-from copyhold.policy.election.placeholders import PLACEHOLDERS, joining_order
 
 SHARD_PREFIX = "copyhold-shard-"
 MEMBER_PREFIX = "copyhold-member-"
@@ -77,7 +75,7 @@ class Lease:
     transitions: int = 0
     duration: float = 4.0
     acquired: str = ""  # wall clock time, only for display
-    outdated: bool = False  # see `policy/upgrade/leases.py`
+    outdated: bool = False  # its holder replaces generated passwords when it gains a shard
 
 
 @value_class
@@ -116,7 +114,7 @@ class LeaseTerm:
 class LeaseVerb(Enum):
     """The actions on a Lease. All except DRAIN are requests to the server."""
 
-    HEARTBEAT = auto()  # write the member Lease of this replica, or of one of its placeholders
+    HEARTBEAT = auto()  # write the member Lease of this replica
     ACQUIRE = auto()
     RENEW = auto()
     RELEASE = auto()
@@ -132,7 +130,6 @@ class LeaseAction:
     name: str
     shard: int = -1
     lease: Lease | None = None
-    placeholder: str = ""  # the holder to write instead of this replica
 
 
 @value_class
@@ -174,45 +171,26 @@ def open_until(view: ElectionState, shard: int) -> float | None:
 
 
 def members(view: ElectionState, now: float) -> list[str]:
-    """The members that share the shards: the live replicas that are not outdated, and this one unless it wants no shard."""
-    current = {lease.holder for lease in _live_member_leases(view, now) if not lease.outdated}
-    others = current - {view.me, *PLACEHOLDERS}
-    return sorted(others if view.absent else others | {view.me})
+    """The members that share the shards: the live replicas that are not outdated, and this one if it takes part."""
+    others = {lease.holder for lease in _live_member_leases(view, now) if not lease.outdated} - {view.me}
+    return sorted(others if view.absent or awaited_members(view, now) else others | {view.me})
 
 
-def is_joining(view: ElectionState, now: float) -> bool:
-    """Whether this replica may have placeholders to create before it becomes a member. No old Pod may stop until then."""
-    if _is_stored(view, member_name(view.me)):
-        return False
-    return not view.looked or not all(_is_stored(view, name) for name in _wanted_placeholders(view, now))
+def has_joined(view: ElectionState) -> bool:
+    """Whether the member Lease of this replica is stored."""
+    known = view.seen.get(member_name(view.me))
+    return known is not None and bool(known.lease.version)
 
 
-def own_member_names(view: ElectionState) -> list[str]:
-    """The names of all member Leases that this replica may write."""
-    return [member_name(view.me), *_placeholder_leases(view, PLACEHOLDERS)]
+def awaited_members(view: ElectionState, now: float) -> list[str]:
+    """The outdated members that keep this replica from joining. In a rollback, it has joined already, and keeps its shards."""
+    return [] if has_joined(view) else sorted(lease.holder for lease in _live_member_leases(view, now) if lease.outdated)
 
 
 def _live_member_leases(view: ElectionState, now: float) -> list[Lease]:
     """The member Leases that have changed within their duration."""
     live = (seen.lease for seen in view.seen.values() if not _is_expired(view, seen, now))
     return [lease for lease in live if lease.name.startswith(MEMBER_PREFIX) and lease.holder]
-
-
-def _outdated_members(view: ElectionState, now: float) -> frozenset[str]:
-    return frozenset(lease.holder for lease in _live_member_leases(view, now) if lease.outdated)
-
-
-def _placeholder_leases(view: ElectionState, placeholders: Iterable[str]) -> dict[str, str]:
-    """These placeholders, by the name of this replica's Lease for each."""
-    return {member_name(f"{view.me}-{PLACEHOLDERS.index(holder)}"): holder for holder in placeholders}
-
-
-def _wanted_placeholders(view: ElectionState, now: float) -> dict[str, str]:
-    """The placeholders that this replica needs, by the name of their Lease and in the order of their creation."""
-    outdated = _outdated_members(view, now)
-    if view.absent or not outdated:
-        return {}
-    return _placeholder_leases(view, joining_order(outdated, view.shards))
 
 
 # Updating the view
@@ -252,7 +230,7 @@ def _tombstone(lease: Lease, since: float) -> dict[str, ObservedLease]:
 
 def sent(view: ElectionState, action: LeaseAction, now: float) -> ElectionState:
     """The view when the request of `action` is about to be sent."""
-    if action.do is LeaseVerb.HEARTBEAT and not action.placeholder:
+    if action.do is LeaseVerb.HEARTBEAT:
         return replace(view, beaten=now)
     tenure = view.tenures.get(action.shard)
     return _with_tenure(view, action.shard, replace(tenure, tried=now)) if tenure is not None else view
@@ -308,7 +286,7 @@ def is_released(view: ElectionState) -> bool:
     """Whether a stopping replica has released all its Leases."""
     if not view.stopping or view.tenures:
         return False
-    return not _has_member_leases(view) and not any(_is_mine(view, known) for known in view.seen.values())
+    return not has_joined(view) and not any(_is_mine(view, known) for known in view.seen.values())
 
 
 # Deciding
@@ -320,8 +298,6 @@ def step(view: ElectionState, now: float) -> tuple[ElectionState, tuple[LeaseAct
     living = members(view, now)
     view, draining = _drain(view, living, now)
     actions = [*draining, *_member_actions(view, now)]
-    actions += _placeholder_writes(view, now)
-    actions += _placeholder_deletions(view, now)
     for shard in range(view.shards):
         action = _shard_action(view, shard, living, now)
         if action is not None:
@@ -351,27 +327,6 @@ def _drain(view: ElectionState, living: list[str], now: float) -> tuple[Election
     return view, begun
 
 
-def _placeholder_writes(view: ElectionState, now: float) -> list[LeaseAction]:
-    """Renew the placeholders, and create the first missing one. Concurrent creations could arrive in the wrong order."""
-    actions: list[LeaseAction] = []
-    for name, holder in _wanted_placeholders(view, now).items():
-        known = view.seen.get(name)
-        if known is None:
-            actions.append(LeaseAction(LeaseVerb.HEARTBEAT, name, placeholder=holder))
-        elif not known.stale and now >= known.since + view.terms.renew:
-            actions.append(LeaseAction(LeaseVerb.HEARTBEAT, name, lease=known.lease, placeholder=holder))
-        if not _is_stored(view, name):
-            break
-    return actions
-
-
-def _placeholder_deletions(view: ElectionState, now: float) -> list[LeaseAction]:
-    if _wanted_placeholders(view, now):
-        return []
-    unwanted = [view.seen[name] for name in _placeholder_leases(view, PLACEHOLDERS) if name in view.seen]
-    return [LeaseAction(LeaseVerb.DELETE, known.lease.name, lease=known.lease) for known in unwanted if not known.stale]
-
-
 def _member_actions(view: ElectionState, now: float) -> list[LeaseAction]:
     mine = view.seen.get(member_name(view.me))
     name = member_name(view.me)
@@ -379,12 +334,12 @@ def _member_actions(view: ElectionState, now: float) -> list[LeaseAction]:
         return [LeaseAction(LeaseVerb.DELETE, name, lease=mine.lease)] if mine is not None and not mine.stale else []
     actions: list[LeaseAction] = []
     due = view.beaten is None or now >= view.beaten + (view.terms.renew if mine is not None else view.terms.retry)
-    writable = not is_joining(view, now) and not (mine is not None and mine.stale)
+    writable = view.looked and not awaited_members(view, now) and not (mine is not None and mine.stale)
     if due and writable:
         actions.append(LeaseAction(LeaseVerb.HEARTBEAT, name, lease=mine.lease if mine is not None else None))
     for other, seen in view.seen.items():
         silent = now >= seen.since + view.terms.forget and _is_expired(view, seen, now)
-        of_other_member = other.startswith(MEMBER_PREFIX) and other not in own_member_names(view)
+        of_other_member = other.startswith(MEMBER_PREFIX) and other != name
         if of_other_member and not seen.stale and silent:
             actions.append(LeaseAction(LeaseVerb.DELETE, other, lease=seen.lease))
     return actions
@@ -402,24 +357,10 @@ def _shard_action(view: ElectionState, shard: int, living: list[str], now: float
         # Without a release, the next holder would wait for a whole Lease duration.
         return LeaseAction(LeaseVerb.RELEASE, name, shard, lease) if known is not None and _is_mine(view, known) else None
     if tenure.phase is LeasePhase.DRAINED:
-        return None if _delays_release(view, now) else LeaseAction(LeaseVerb.RELEASE, name, shard, lease)
+        return LeaseAction(LeaseVerb.RELEASE, name, shard, lease)
     # After a failed attempt, the next one follows after `retry`.
     due = tenure.renewed + view.terms.renew if tenure.tried == tenure.renewed else tenure.tried + view.terms.retry
     return LeaseAction(LeaseVerb.RENEW, name, shard, lease) if now >= due else None
-
-
-def _delays_release(view: ElectionState, now: float) -> bool:
-    """A leaving replica first deletes its member Leases, because each deletion changes the outdated members' assignment."""
-    leaving = view.absent and _has_member_leases(view)
-    return leaving and bool(_outdated_members(view, now))
-
-
-def _has_member_leases(view: ElectionState) -> bool:
-    return any(_is_stored(view, name) for name in own_member_names(view))
-
-
-def _is_stored(view: ElectionState, name: str) -> bool:
-    return name in view.seen and bool(view.seen[name].lease.version)
 
 
 def _is_mine(view: ElectionState, seen: ObservedLease) -> bool:

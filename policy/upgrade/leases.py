@@ -1,4 +1,4 @@
-"""Recognises the Leases of replicas that must not gain a shard. `policy/election/placeholders.py` keeps shards from them."""
+"""Recognises the Leases of replicas that must not gain a shard."""
 
 from collections.abc import Mapping
 
@@ -9,8 +9,9 @@ PROTOCOL = f"{GROUP}/protocol"
 
 CURRENT_PROTOCOL = "3"
 
+OUTDATED = "a replica of a release before 0.4.0 replaces generated passwords when it gains a shard: upgrade to 0.7.0 first"
+
 _OUTDATED_PROTOCOLS = (None, "2")
-"""Releases 0.1.0 to 0.3.0. They generate a chart's passwords again when they gain a shard."""
 
 
 def is_outdated(annotations: Mapping[str, str]) -> bool:

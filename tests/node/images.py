@@ -20,7 +20,7 @@ from tests.support.debian import unpacked
 from tests.support.programs import BUILD_TIMEOUT, Unavailable, cache
 
 BUSYBOX = "busybox:local"
-RELEASED = {"0.2.0": "7e1067e", "0.3.0": "8806eb9", "0.4.0": "5d52c2d6", "0.5.0": "e447070a", "0.6.0": "e7e639dd"}
+RELEASED = {"0.4.0": "5d52c2d6", "0.5.0": "e447070a", "0.6.0": "e7e639dd", "0.7.0": "53780f8"}
 """The commit of each release."""
 
 KEPT_ARCHIVES = len(RELEASED) + 4

@@ -14,7 +14,7 @@ pytestmark = pytest.mark.soak
 
 OUTDATED = ["9dc2ae4", "7e1067e", "8806eb9"]
 """Releases 0.1.0 to 0.3.0, which replace generated passwords when they gain a shard."""
-LATER = ["5d52c2d6", "e447070a"]
+LATER = ["5d52c2d6", "e447070a", "53780f8"]
 
 
 @pytest.fixture
@@ -60,26 +60,17 @@ def test_old_and_new_replicas_share_the_shards(place: Place, release: Path) -> N
 
 
 @pytest.mark.parametrize("release", OUTDATED, indirect=True)
-def test_an_old_replica_gains_no_shard_while_a_new_one_runs(place: Place, release: Path) -> None:
+def test_a_new_replica_does_not_join_replicas_that_replace_passwords(place: Place, release: Path) -> None:
     old = [started(place, release), started(place, release)]
     place.settled(*old)
     before = gains(*old)
-    assert before
 
-    new = []
+    new = place.replica()
+    new.ready()
+    eventually(lambda: "upgrade to 0.7.0 first" in new.probe("/readyz")[1])
+    assert (new.probe("/readyz")[0], place.members(new), gains(*old)) == (503, set(), before)
+    assert new.lines("this replica does not join the others")
+
     for replica in old:
-        new.append(started(place))
         replica.terminate()
-        place.settled(*new)
-    assert gains(*old) == before
-    eventually(lambda: all(len(place.members(replica)) == 1 for replica in new))
-
-    rolled_back = started(place, release)
-    eventually(lambda: len(place.members(new[1])) == 5)
-    new[0].terminate()
-    place.settled(new[1])
-    assert not gains(rolled_back)
-
-    new[1].terminate()
-    assert not place.members(new[1])
-    place.settled(rolled_back, timeout=10)
+    place.settled(new)

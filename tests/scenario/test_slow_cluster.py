@@ -79,13 +79,13 @@ def test_a_replica_whose_watches_are_down_is_not_ready_and_releases_its_shards(p
 
 @pytest.fixture
 def release(tmp_path: Path, pytestconfig: pytest.Config) -> Path:
-    """A folder with the source of release 9dc2ae4."""
+    """A folder with the source of release 53780f8."""
 
     def unpack() -> Path:
         archive = tmp_path / "release.tar"
-        packed = subprocess.run(["git", "archive", "-o", archive, "9dc2ae4", "apis", "policy", "manager"], cwd=ROOT, check=False)
+        packed = subprocess.run(["git", "archive", "-o", archive, "53780f8", "apis", "policy", "manager"], cwd=ROOT, check=False)
         if packed.returncode:
-            raise Unavailable("the git history does not contain release 9dc2ae4")
+            raise Unavailable("the git history does not contain release 53780f8")
         subprocess.run(["tar", "-xf", archive, "-C", tmp_path], check=True)
         return tmp_path
 
@@ -120,7 +120,7 @@ def policies(place: Place) -> dict[str, Manifest]:
 
 
 def test_an_old_and_a_new_replica_never_both_write_for_one_parent(place: Place, tenant: str, release: Path) -> None:
-    """A rolling upgrade under load, in which the new replica is paused for longer than an old Lease lasts.
+    """A rolling upgrade under load, in which the new replica is paused for a while.
 
     The old replica restores its own admission policies while it is responsible for them.
     """
@@ -139,7 +139,7 @@ def test_an_old_and_a_new_replica_never_both_write_for_one_parent(place: Place, 
             place.edit(parent, group(config_map(f"shared-{number}", {"text": text})))
 
     new = place.replica()
-    eventually(lambda: edit() or len(place.shards(new)) == 4, timeout=60)
+    eventually(lambda: edit() or len(place.shards(new)) == 2, timeout=60)
     lasts(3, edit)
     shards = place.shards(new)
     new.pause()
@@ -152,7 +152,7 @@ def test_an_old_and_a_new_replica_never_both_write_for_one_parent(place: Place, 
     place.settled(old, timeout=10)
     place.ready(*parents)
     first, new = new, place.replica()
-    eventually(lambda: edit() or len(place.shards(new)) == 4, timeout=60)
+    eventually(lambda: edit() or len(place.shards(new)) == 2, timeout=60)
     old.process.terminate()
     eventually(lambda: edit() or old.process.poll() is not None, timeout=60)
     edit()

@@ -16,7 +16,6 @@ from copyhold.manager.client.install import uninstall
 from copyhold.manager.client.install.release import whoami
 from copyhold.manager.client.install.uninstall import Only, UninstallFailure, alive, farewell
 from copyhold.manager.kube.client import ApiCluster
-from copyhold.policy.election.placeholders import PLACEHOLDERS
 from tests.realserver.access import Access
 from tests.support.api import Api, eventually, ref
 from tests.support.embedded import EmbeddedServer, beside
@@ -43,7 +42,6 @@ def lease(name: str, holder: str = "pod-1", renewed: str = "2026-01-01T11:59:58.
         pytest.param([], [], id="none"),
         pytest.param([lease("copyhold-shard-0"), lease("copyhold-shard-1", "pod-2")], ["pod-1", "pod-2"], id="two replicas"),
         pytest.param([lease("copyhold-member-pod-1")], ["pod-1"], id="a replica without a shard"),
-        pytest.param([lease("copyhold-member-pod-1-0", PLACEHOLDERS[0])], [], id="a placeholder"),
         pytest.param([lease("copyhold-shard-0", holder="")], [], id="released"),
         pytest.param([lease("copyhold-shard-0", renewed="2026-01-01T11:59:00Z")], [], id="expired"),
         pytest.param([lease("copyhold-shard-0", renewed="2026-01-01T11:59:30Z")], ["pod-1"], id="expired by less than the skew"),

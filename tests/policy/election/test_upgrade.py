@@ -1,6 +1,5 @@
 """A new replica beside replicas of an older release, which generate a chart's passwords again when they gain a shard."""
 
-from dataclasses import replace
 from random import Random
 
 import pytest
@@ -10,8 +9,7 @@ from copyhold.policy.election.leases import (
     ElectionState,
     Lease,
     LeaseVerb,
-    is_joining,
-    is_released,
+    awaited_members,
     member_name,
     observe,
     on_drained,
@@ -20,8 +18,7 @@ from copyhold.policy.election.leases import (
     shard_name,
     step,
 )
-from copyhold.policy.election.membership import owner, stable_hash
-from copyhold.policy.election.placeholders import PLACEHOLDERS
+from copyhold.policy.election.membership import owner
 
 SHARDS = 4
 
@@ -36,7 +33,6 @@ class Upgrade:
         self.now = 0.0
         self.version = 0
         self.leases: dict[str, Lease] = {}
-        self.tenures: set[tuple[int, str]] = set()  # all that the old replicas have had
 
         for shard in range(SHARDS):
             self.write(shard_name(shard), "")
@@ -66,8 +62,6 @@ class Upgrade:
             if holder == self.new.me:
                 continue
             assigned = owner(shard, self.members(), SHARDS)
-            if assigned in self.old:
-                self.tenures.add((shard, assigned))
             self.write(shard_name(shard), assigned if assigned in self.old else "")
 
     def run_new(self) -> bool:
@@ -87,7 +81,7 @@ class Upgrade:
         if action.do is LeaseVerb.DELETE:
             del self.leases[action.name]
         else:
-            stored = self.write(action.name, "" if action.do is LeaseVerb.RELEASE else action.placeholder or self.new.me)
+            stored = self.write(action.name, "" if action.do is LeaseVerb.RELEASE else self.new.me)
         self.new = on_response(sent(self.new, action, self.now), action, stored, self.now, self.now)
         self.run_old()
         return True
@@ -96,62 +90,37 @@ class Upgrade:
         assert not all(self.run_new() for _ in range(100))
 
 
-@pytest.mark.parametrize("replicas", [1, 2, 3, 5])
-def test_no_old_replica_gains_a_shard_if_one_stops_as_soon_as_the_new_one_is_ready(replicas):
-    for seed in range(50):
-        upgrade = Upgrade(seed, replicas)
-        before = set(upgrade.tenures)
-        while is_joining(upgrade.new, upgrade.now):
-            assert upgrade.run_new()
-        while upgrade.old:
-            upgrade.stop_old()
-            upgrade.settle()
-            assert upgrade.tenures == before, seed
-            assert set(upgrade.holders()) == {upgrade.new.me}
-        assert upgrade.members() == {upgrade.new.me}
-
-
-@pytest.mark.parametrize("reason", ["stopping", "suspended"])
-def test_old_replicas_get_their_own_shards_back_when_the_new_one_leaves(reason):
-    for seed in range(50):
-        upgrade = Upgrade(seed)
-        before = upgrade.holders()
-        upgrade.settle()
-        upgrade.new = replace(upgrade.new, **{reason: True})
-        upgrade.settle()
-        assert upgrade.holders() == before
-        assert upgrade.tenures == set(enumerate(before)), seed
-        assert upgrade.members() == set(upgrade.old)
-
-
-@pytest.mark.parametrize("shard", range(SHARDS))
-def test_the_hash_of_a_placeholder_is_in_the_highest_millionth(shard):
-    assert stable_hash(f"{shard}/{PLACEHOLDERS[shard]}") / 2**64 > 0.999999
-
-
-def test_placeholders_are_renewed():
-    upgrade = Upgrade()
+@pytest.mark.parametrize("replicas", [1, 2, 3])
+def test_a_new_replica_writes_no_lease_until_the_last_old_one_has_stopped(replicas):
+    upgrade = Upgrade(replicas=replicas)
+    while upgrade.old:
+        assert not upgrade.run_new()
+        assert awaited_members(upgrade.new, upgrade.now) == upgrade.old
+        upgrade.stop_old()
     upgrade.settle()
-    before = set(upgrade.leases.values())
-    upgrade.now += upgrade.new.terms.renew
-    upgrade.settle()
-    assert before.isdisjoint(upgrade.leases.values())
+    assert set(upgrade.holders()) == upgrade.members() == {upgrade.new.me}
 
 
-def test_a_replica_that_stops_while_it_joins_deletes_its_placeholders():
+def test_a_new_replica_takes_no_free_shard_beside_an_old_one():
     upgrade = Upgrade()
-    upgrade.run_new()
-    upgrade.new = replace(upgrade.new, stopping=True)
-    while not is_released(upgrade.new):
-        assert upgrade.run_new()
-    assert upgrade.members() == set(upgrade.old)
+    upgrade.write(shard_name(0), "")
+    assert not upgrade.run_new()
 
 
-def test_in_a_rollback_the_new_replica_stays_ready_and_keeps_its_shards():
+def test_a_new_replica_joins_once_the_leases_of_crashed_old_ones_have_expired():
+    upgrade = Upgrade()
+    assert not upgrade.run_new()
+    upgrade.old.clear()
+    upgrade.now += upgrade.new.terms.lease
+    assert upgrade.run_new()
+    assert not awaited_members(upgrade.new, upgrade.now)
+
+
+def test_in_a_rollback_the_new_replica_keeps_its_shards():
     upgrade = Upgrade(replicas=0)
     upgrade.settle()
     upgrade.old.append("old")
     upgrade.run_old()
-    while upgrade.run_new():
-        assert not is_joining(upgrade.new, upgrade.now)
-    assert not upgrade.tenures
+    upgrade.settle()
+    assert not awaited_members(upgrade.new, upgrade.now)
+    assert set(upgrade.holders()) == {upgrade.new.me}
