@@ -10,7 +10,6 @@ The *grantee* of a role is the parent or the permit template for which `copyhold
 lists the roles of the latest run of that command (`policy/rbac/root_binding.py`).
 
 The first two rows also wait for the targets of a template's permits.
-In the last row, a role of `policy.upgrade.roles` also waits for its parent.
 """
 
 import asyncio
@@ -47,7 +46,6 @@ from copyhold.policy.rbac.prune_roles import PRUNE_ROLE, is_prune_role
 from copyhold.policy.rbac.root_binding import (
     ROLE_LIST,
     ROLE_NAMESPACES,
-    is_edited_away,
     is_replaced,
     is_stranded,
     main_binding,
@@ -56,7 +54,6 @@ from copyhold.policy.rbac.root_binding import (
     root_binding,
 )
 from copyhold.policy.tenancy import terminating
-from copyhold.policy.upgrade.roles import awaits_parent, is_earlier_output
 
 log = structlog.get_logger("copyhold")
 
@@ -107,9 +104,7 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         self._queue_prune_role(key)
         roles = self._cache.roles_by_parent.setdefault(grantee, set())
         if is_present:
-            self._cache.roles[key] = _cached(metadata) | {
-                "stays_for_parent": is_earlier_output(event.object) and not is_template(grantee)
-            }
+            self._cache.roles[key] = _cached(metadata)
             roles.add(key)
         else:
             for known in (self._cache.roles, self._outdated, self._seen_with_grantee, self._grantee_missing_since):
@@ -168,9 +163,7 @@ class GeneratedRoleLoop(StatusLoop[Key]):
             elif await self._has_ended(key, grantee, metadata) or await self._is_obsolete(key, grantee, metadata):
                 await self._delete(key, metadata)
             else:  # RBAC needs neither `bind` nor `escalate` for a finalizer
-                needs_finalizer = (is_prune_role(key) or manifest["stays_for_parent"]) and await self._needs_finalizer(
-                    key, grantee, metadata
-                )
+                needs_finalizer = is_prune_role(key) and await self._needs_finalizer(key, grantee, metadata)
                 await set_finalizers(self._cluster, resource, metadata, [FINALIZER], present=needs_finalizer)
         except Forbidden as problem:
             log.warning(self.failure, role=str(key), reason=str(problem.reason), message=str(problem))
@@ -188,7 +181,7 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         return grantee in self._cache.permit_template_keys or self._cache.find(grantee) is not None
 
     async def _needs_finalizer(self, key: Key, grantee: Key, metadata: Manifest) -> bool:
-        """Whether a role that outlives its deletion needs the finalizer. The cache may lag, or lack the parent's API group."""
+        """Whether a prune role needs the finalizer. The cache may lag, or lack the parent's API group."""
         if self._is_cached(grantee):
             return True
         if FINALIZER not in (metadata.get("finalizers") or ()):
@@ -259,24 +252,8 @@ class GeneratedRoleLoop(StatusLoop[Key]):
             and await self._stays_for_target(key, grantee, metadata)
         ):
             self.later(key, NEEDED_DELAY)
-        elif manifest["stays_for_parent"] and (delay := await self._parent_delay(key, grantee, metadata)):
-            self.later(key, delay)
         else:
             await set_finalizers(self._cluster, resource, metadata, [FINALIZER], present=False)
-
-    async def _parent_delay(self, key: Key, grantee: Key, metadata: Manifest) -> float:
-        """The seconds until the next check of a deleted role that stays for its parent, or 0 if it must end."""
-        if self._must_end(key, grantee, metadata):
-            return 0.0
-        now = self._now()
-        # A revert cannot apply a role while it is being deleted, so one that an edit has replaced gets no grace.
-        end = now if is_edited_away(key, self._cache.roles) else parse_time(metadata["deletionTimestamp"]) + GRACE
-        # The cache may lag, or lack the parent's API group.
-        if awaits_parent(self._cache.find(grantee), end, now) or awaits_parent(
-            await read_grantee(self._cluster, grantee), end, now
-        ):
-            return min((end - now).total_seconds(), NEEDED_DELAY) if now < end else NEEDED_DELAY
-        return 0.0
 
     def _must_end(self, key: Key, grantee: Key, metadata: Manifest) -> bool:
         """Whether an old role must end now: a tenant can still use it after `TENANT_LIMIT`, or its namespace is deleted."""

@@ -10,7 +10,7 @@ to a Lease by resourceVersion:
 
 A fence limits only when a write is sent. A write that reached the server in time may still be executed later.
 
-An outdated member must not gain a shard, and each change of the members can give it one. A replica therefore does not join beside it.
+An outdated member must not gain a shard. Each change of the members can give it one, so a replica does not join beside it.
 """
 
 from collections.abc import Iterable, Mapping

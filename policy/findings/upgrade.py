@@ -18,10 +18,7 @@ from copyhold.policy.upgrade.roles import is_earlier_output
 
 REASON = "UpgradeIncomplete"
 
-_OLD_ROLES = (
-    "An earlier release has printed its roles. They may not suffice to prune if they are deleted first,"
-    " and a GitOps tool can wait for them after a revert."
-)
+_OLD_ROLES = "An earlier release has printed its roles. They may not suffice to prune unless it is deleted before them."
 
 
 def role_findings(subjects: Sequence[Parent], bindings: Iterable[Manifest], *, is_complete: bool = True) -> Iterator[Finding]:

@@ -16,8 +16,11 @@ TEMPLATES = (resourcepermittemplate.KIND, globalresourcepermittemplate.KIND)
 
 MANAGED_BY = "app.kubernetes.io/managed-by"
 
-LABELS = {GENERATED: "true", MANAGED_BY: "copyhold-rbac"}
-"""The labels of every printed object. Releases before 0.7.0 printed only the second, whose value Helm overwrites."""
+LABELS = {GENERATED: "true"}
+"""The labels of every printed object."""
+
+LISTED_LABELS = (GENERATED, MANAGED_BY)
+"""Each printed object has one of these labels. Releases before 0.7.0 printed only the second, whose value Helm overwrites."""
 
 _SYNC_OPTIONS = "argocd.argoproj.io/sync-options"
 
@@ -33,7 +36,7 @@ KEEP_ANNOTATIONS = {
 """The annotations of a prune role and its binding, which the controller deletes. A tool would wait for `FINALIZER`."""
 
 FINALIZER = f"{GROUP}/prune-first"
-"""It keeps a prune role that kubectl deletes, and the roles of `policy.upgrade.roles`.
+"""It keeps a prune role that kubectl deletes.
 
 It is not printed, because Git would bring it back after an uninstall.
 """
@@ -42,7 +45,7 @@ ENDS_WITH_PARENT = f"{GROUP}/ends-with-parent"
 """The annotation with which `apply` and `delete` ask the controller to delete a role after its parent."""
 
 GRACE = timedelta(seconds=30)
-"""How long a role waits for the root binding that lists it, or for its parent's deletion. A tool writes objects in turn."""
+"""How long a role waits for the root binding that lists it. A tool writes objects in turn."""
 
 TENANT_LIMIT = timedelta(minutes=10)
 """How long an old role stays if a tenant can use it. The tenant could otherwise keep it by blocking a removal."""
@@ -115,7 +118,7 @@ def split_name(name: str) -> tuple[str, str]:
 def is_generated(manifest: Manifest) -> bool:
     """Whether `copyhold rbac` has printed a role, a binding or a ServiceAccount."""
     labels, metadata = labels_of(manifest), manifest["metadata"]
-    if GENERATED in labels or labels.get(MANAGED_BY) == LABELS[MANAGED_BY]:
+    if GENERATED in labels or labels.get(MANAGED_BY) == "copyhold-rbac":
         return True
     # A tool may have overwritten the label of an earlier release.
     has_annotations = ANNOTATIONS.items() <= (metadata.get("annotations") or {}).items()

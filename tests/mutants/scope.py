@@ -79,7 +79,6 @@ SCOPE = {
     "policy.ssa.field_values": "*",
     "policy.ssa.shared_maps": "*",
     "policy.upgrade.exceptions": "*",
-    "policy.upgrade.roles": "*",
     "policy.plan.ownership.takeovers": "unfinished was_taken",
     "policy.upgrade.takeovers": "*",
     "policy.plan.ownership.returning": "*",

@@ -20,7 +20,7 @@ from copyhold.manager.dryrun.user_reads import Unreadable
 from copyhold.manager.kube.interfaces import ClusterReader
 from copyhold.manager.kube.resources import RBAC_RESOURCES
 from copyhold.policy.apply.grants import Grants, Objects, belongs_to, gained, is_elsewhere, is_recorded
-from copyhold.policy.rbac.generated import ENDS_WITH_PARENT, LABELS, is_generated
+from copyhold.policy.rbac.generated import ENDS_WITH_PARENT, LISTED_LABELS, is_generated
 from copyhold.policy.rbac.needs import RoleScope
 from copyhold.policy.rbac.permissions import BINDINGS, ROLES, annotated
 from copyhold.policy.rbac.root_binding import has_list, listed_namespaces
@@ -69,7 +69,7 @@ def noting_failure(key: Key, warnings: list[str]) -> Iterator[None]:
 
 
 async def generated_roles(
-    session: Session, parents: Sequence[Parent], printed: Collection[Key], labels: Collection[str] = tuple(LABELS)
+    session: Session, parents: Sequence[Parent], printed: Collection[Key], labels: Collection[str] = LISTED_LABELS
 ) -> FoundRoles:
     """The objects that are recorded or `printed`. A tenant gets those in their namespaces. Raises Unreadable.
 

@@ -9,7 +9,7 @@ from click.testing import CliRunner
 from copyhold.apis.meta import ACCOUNTS_NAMESPACE
 from copyhold.manager.app.inprocess import rest
 from copyhold.manager.cli.commands import main
-from copyhold.policy.rbac.generated import ENDS_WITH_PARENT
+from copyhold.policy.rbac.generated import ENDS_WITH_PARENT, is_generated
 from tests.compatibility.folder import name, unpack
 from tests.compatibility.record_data import is_ready, permit, reaches
 from tests.compatibility.recordings import each_release
@@ -23,7 +23,6 @@ pytestmark = each_release("roles.tar.xz", since="0.5.0", slow=True)
 
 PARENTS = ("baseline", "settings", "copy-db")
 ROLE_KINDS = ("Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding")
-GENERATED = ("app.kubernetes.io/managed-by", "copyhold-rbac")
 
 
 @pytest.fixture
@@ -42,7 +41,7 @@ def parent_in(objects, start):
 
 def roles_in(objects, start=""):
     """The generated roles and bindings among these objects, of one parent or of all."""
-    roles = (each for each in objects if each["kind"] in ROLE_KINDS and GENERATED in each["metadata"].get("labels", {}).items())
+    roles = (each for each in objects if each["kind"] in ROLE_KINDS and is_generated(each))
     return [each for each in roles if f":{start}" in each["metadata"]["name"]]
 
 
@@ -90,11 +89,11 @@ def test_the_folder_has_each_form_of_role_and_an_active_exception(recording, tmp
     assert by_name[name(QUOTA)]["spec"]["hard"] == {"pods": "50"}
 
 
-def test_an_upgrade_rewrites_no_role_or_target_and_the_exception_ends_on_time(upgraded):
+def test_an_upgrade_changes_no_role_or_target_and_the_exception_ends_on_time(upgraded):
     """The exception lasts four hours."""
     api, stored = upgraded.api, upgraded.opened.stored
-    recorded = [*roles_in(stored), *upgraded.opened.targets()]
-    assert upgraded.changed == []
+    recorded = upgraded.opened.targets()
+    assert set(upgraded.changed) <= set(map(name, roles_in(stored)))  # up to 0.6.0, all roles had a finalizer
     for hours, minutes in ((0, 0), (0, 15), (1, 0), (3, 50)):
         upgraded.at(hours, minutes)
         assert not upgraded.written(recorded)
@@ -109,6 +108,7 @@ def test_an_upgrade_rewrites_no_role_or_target_and_the_exception_ends_on_time(up
     upgraded.at(12)
     assert upgraded.written(recorded) == {name(QUOTA)}
     assert api.get(QUOTA).expect(200).body["metadata"]["uid"] in {each["metadata"]["uid"] for each in recorded}
+    assert [content(api.get(each).expect(200).body) for each in roles_in(stored)] == list(map(content, roles_in(stored)))
     assert set(map(name, live_roles(api))) == set(map(name, roles_in(stored)))
     assert all(is_ready(api, parent_in(stored, start)) for start in COMMANDS)
 
