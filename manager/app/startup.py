@@ -10,6 +10,7 @@ from time import monotonic
 import structlog
 
 from copyhold.apis.problems import Blocked, Conflict, Gone, Problem, Stale, Unavailable
+from copyhold.policy.delays import exponential
 
 log = structlog.get_logger("copyhold")
 
@@ -52,7 +53,7 @@ class Startup:
                 if isinstance(problem, Blocked) and not (self._restored and self._clock() - self._began < WARM_UP):
                     raise
                 self._failed(what, problem)
-                await self._sleep(min(LAST, FIRST * 2.0 ** min(failures, 16)))
+                await self._sleep(exponential(failures, FIRST, LAST))
         self.waiting, self._reached = [], True
         return result
 

@@ -10,6 +10,7 @@ from copyhold.apis.problems import Problem
 from copyhold.manager.kube.errors import is_status
 from copyhold.manager.transport.connections import Dropped, Interrupted
 from copyhold.manager.transport.endpoint import Response
+from copyhold.policy.delays import exponential
 
 RETRIES = 10
 """How many times a request is retried."""
@@ -43,7 +44,7 @@ def after_failure(method: str, problem: Problem, retries: int) -> float | None:
 
 
 def _back_off(retries: int) -> float:
-    return min(LAST, FIRST * 2.0**retries)
+    return exponential(retries, FIRST, LAST)
 
 
 async def retry_on[T](outdated: type[Problem], attempt: Callable[[], Awaitable[T]], attempts: int) -> T:

@@ -26,6 +26,7 @@ from copyhold.apis.values import value_class
 from copyhold.manager.kube.interfaces import Cluster, Event, Listing, Pager, Resource
 from copyhold.manager.kube.watch_view import Handler, View
 from copyhold.manager.transport.connections import Interrupted
+from copyhold.policy.delays import exponential
 
 FIRST = 0.5
 LAST = 10.0
@@ -407,14 +408,14 @@ class _Pauses:
             case Gone() if self.optional:
                 return await self._pause(NOT_INSTALLED * spread)
             case Forbidden() | Gone():
-                return await self._pause(min(self.longest, 2.0 ** min(failures - 1, 16)) * spread)
+                return await self._pause(exponential(failures - 1, 1.0, self.longest) * spread)
             case Unavailable(retry_after=float(seconds)):
                 return await self._pause(min(seconds, FORBIDDEN) * spread)
             case _:
                 return await self.back_off(failures)
 
     async def back_off(self, failures: int) -> bool:
-        whole = min(LAST, FIRST * 2.0 ** min(failures - 1, 16))
+        whole = exponential(failures - 1, FIRST, LAST)
         return await self._pause(whole * (1 + self.jitter()) / 2)
 
     async def _pause(self, seconds: float) -> bool:

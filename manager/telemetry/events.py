@@ -27,6 +27,7 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.values import value_class
 from copyhold.manager.kube.interfaces import Cluster, Resource
 from copyhold.manager.telemetry.metrics import Metrics
+from copyhold.policy.delays import exponential
 
 EVENTS = Resource("events.k8s.io", "v1", "Event", "events", namespaced=True)
 CONTROLLER = f"{GROUP}/manager"
@@ -241,7 +242,7 @@ class Recorder:
                 return True
             except Unavailable as problem:
                 if attempt + 1 < TRIES:
-                    await self._pause(min(problem.retry_after or 2.0**attempt, RETRY_BOUND))
+                    await self._pause(min(problem.retry_after or exponential(attempt, 1.0, RETRY_BOUND), RETRY_BOUND))
             except Gone as problem:
                 # The namespace is being deleted, or the Event was deleted.
                 return self._record_loss(notice, problem)

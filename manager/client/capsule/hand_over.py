@@ -7,6 +7,7 @@ they may share targets or depend on each other. The controller does the work of 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import dataclass
+from itertools import count
 from time import monotonic
 
 from copyhold.apis.intent import Identity
@@ -25,6 +26,7 @@ from copyhold.policy.capsule.hand_over import BEFORE, UPGRADE, entanglements, pr
 from copyhold.policy.capsule.model import NATIVE_KINDS
 from copyhold.policy.capsule.rbac import account_of
 from copyhold.policy.capsule.replications import is_replicated, listed_targets, manager_prefix
+from copyhold.policy.delays import exponential
 
 MOST_OBSTACLES = 20
 """The maximum number of reasons that a refusal lists."""
@@ -226,8 +228,8 @@ class HandOver:
 
     async def _until(self, move: Move, attempt: Callable[[], Awaitable[str]]) -> None:
         """Repeat an attempt until it returns an empty string. Any other result says what it still waits for."""
-        deadline, reported, pause = monotonic() + self.timeout, monotonic(), 0.02
-        while True:
+        deadline, reported = monotonic() + self.timeout, monotonic()
+        for polls in count():
             try:
                 reason = await attempt()
             except Stale as problem:  # Capsule has written the status in between
@@ -239,8 +241,7 @@ class HandOver:
             if monotonic() - reported > REPORT_PERIOD:
                 self.show(f"    still waiting: {reason}")
                 reported = monotonic()
-            await asyncio.sleep(pause)
-            pause = min(pause * 1.5, 1.0)
+            await asyncio.sleep(exponential(polls, 0.02, 1.0))
 
 
 def _require_unchanged(known: Parent, current: Parent | None) -> Parent:

@@ -11,6 +11,7 @@ from copyhold.manager.embedded.controllers.namespaces import Namespaces
 from copyhold.manager.embedded.controllers.slices import Slices
 from copyhold.manager.embedded.controllers.work import ControlLoop
 from copyhold.manager.embedded.storage.store import ChangeType, StoreChange, StoreKey
+from copyhold.policy.delays import exponential
 
 AT_ONCE = 50
 """The number of work items to process before yielding to waiting requests."""
@@ -120,7 +121,7 @@ class Controllers:
         if self._loop is None:
             self._parked[work] = None
         else:
-            delay = min(LONGEST, RETRY * 2.0 ** (failures - 1))
+            delay = exponential(failures - 1, RETRY, LONGEST)
             self._retry_timers[work] = self._loop.call_later(delay, self._requeue, work)
 
     def _requeue(self, work: Work) -> None:

@@ -17,6 +17,7 @@ from copyhold.manager.kube.permissions import may_impersonate
 from copyhold.manager.kube.resources import SERVICE_ACCOUNTS
 from copyhold.manager.permits.validation.template import KINDS
 from copyhold.policy.account import Accounts, impersonation_denial, resolve_account
+from copyhold.policy.delays import exponential
 from copyhold.policy.indexes import Index
 from copyhold.policy.plan.messages.denials import see_rbac
 
@@ -33,7 +34,7 @@ WatchAccounts = Callable[[Callable[[Event], None], Callable[[], None]], None]
 class _Check:
     runner: Identity
     problem: Blocked | None = None
-    delay: float = FIRST_DELAY / 2
+    attempts: int = 0
     valid_until: float = -inf
     created: float = field(default_factory=monotonic)
 
@@ -64,8 +65,9 @@ class Runners:
             self._templates.put(uid, [runner])
         check = self._checks[uid]  # an event during the requests drops it, so that their result is not used again
         if monotonic() >= check.valid_until:
-            check.problem, check.delay = await self._find_problem(template, runner), min(check.delay * 2, LAST_DELAY)
-            check.valid_until = monotonic() + check.delay if check.problem else inf
+            check.problem = await self._find_problem(template, runner)
+            check.valid_until = monotonic() + exponential(check.attempts, FIRST_DELAY, LAST_DELAY) if check.problem else inf
+            check.attempts += 1
         if check.problem:
             self._later(uid, max(check.valid_until - monotonic(), FIRST_DELAY))
         return check.problem

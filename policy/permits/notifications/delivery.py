@@ -6,6 +6,7 @@ from email.utils import parsedate_to_datetime
 from enum import StrEnum
 
 from copyhold.apis.values import value_class
+from copyhold.policy.delays import exponential
 
 MAX_MESSAGES = 2000
 MAX_BYTES = 32 << 20
@@ -60,7 +61,7 @@ def result_of(status: int) -> DeliveryResult:
 
 def backoff(failures: int) -> float:
     """Seconds to wait after this many consecutive failures: 1, 2, 4 ... `MAX_BACKOFF`."""
-    return min(2.0 ** min(failures - 1, 16), MAX_BACKOFF)
+    return exponential(failures - 1, 1.0, MAX_BACKOFF)
 
 
 def retry_after(header: str, now: datetime) -> float:

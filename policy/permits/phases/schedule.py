@@ -25,6 +25,7 @@ from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.copyhold.permittemplate import Approvals
 from copyhold.apis.meta import Manifest
 from copyhold.apis.values import value_class
+from copyhold.policy.delays import exponential
 from copyhold.policy.kube.timestamps import EARLIEST, later, parse_time
 from copyhold.policy.permits.phases.extension import OVERLAP
 from copyhold.policy.permits.reasons import NOT_APPROVABLE, TransitionReason
@@ -147,7 +148,7 @@ def seconds_left(permit: Manifest, now: datetime) -> float | None:
 
 def standby_delay(attempts: int) -> float:
     """The seconds before a replica revokes an overdue permit of another shard. The first wait is for that shard's own replica."""
-    return 1.5 if not attempts else min(2.0 ** min(attempts - 1, 6), 60.0)
+    return 1.5 if not attempts else exponential(attempts - 1, 1.0, 60.0)
 
 
 def deadline(permit: Manifest) -> datetime | None:

@@ -4,6 +4,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from copyhold.apis.reasons import Reason
+from copyhold.policy.delays import exponential
 from copyhold.policy.plan.decision import Decision, Verb
 
 REWRITES = 10
@@ -27,7 +28,7 @@ class Rewrites(NamedTuple):
         """Seconds until the next write. Writes never stop, because a source that keeps changing looks the same."""
         if self.writes < REWRITES or generation != self.generation:
             return 0.0
-        delay = min(LONGEST_DELAY, FIRST_DELAY * 2.0 ** min(self.writes - REWRITES, 16))
+        delay = exponential(self.writes - REWRITES, FIRST_DELAY, LONGEST_DELAY)
         return max(0.0, self.last + delay - now)
 
 

@@ -3,10 +3,12 @@
 from collections.abc import Sequence
 
 from copyhold.apis.problems import Blocked, Invalid, Problem, Stale, Unavailable
+from copyhold.policy.delays import exponential
 
 FORBIDDEN_CAP = 30.0
 UNAVAILABLE_CAP = 60.0
 STALE_STEP = 0.1
+STALE_CAP = 6.4
 
 FIGHT_WINDOW = 60.0
 FIGHT_LIMIT = 5
@@ -22,18 +24,17 @@ def backoff(problem: Problem, attempt: int, jitter: float) -> float | None:
     `attempt` counts consecutive failures from 0. `jitter` in [0, 1) spreads out retries that failed together. RBAC changes
     produce no event, so Blocked is retried after 1, 2, 4 ... 30 s. A delay that the server requested is honoured.
     """
-    step = min(attempt, 16)
     match problem:
         case Invalid():
             return None
         case Blocked():
-            return min(FORBIDDEN_CAP, float(2**step))
+            return exponential(attempt, 1.0, FORBIDDEN_CAP)
         case Unavailable(retry_after=float() as wanted) if wanted > 0:  # a delay of 0 would cause a hot loop
             return wanted * (1 + jitter / 2)
         case Stale():
-            return float(STALE_STEP * 2 ** min(step, 6) * (1 + jitter))
+            return exponential(attempt, STALE_STEP, STALE_CAP) * (1 + jitter)
         case _:
-            return float(min(UNAVAILABLE_CAP, 0.5 * 2**step) * (0.5 + jitter / 2))
+            return exponential(attempt, 0.5, UNAVAILABLE_CAP) * (0.5 + jitter / 2)
 
 
 def repair_delay(repairs: Sequence[float], now: float) -> float:
@@ -45,7 +46,7 @@ def repair_delay(repairs: Sequence[float], now: float) -> float:
     excess = len(recent) - FIGHT_LIMIT
     if excess < 0 or not recent:
         return 0.0
-    return max(0.0, recent[-1] + min(FIGHT_CAP, float(2**excess)) - now)
+    return max(0.0, recent[-1] + exponential(excess, 1.0, FIGHT_CAP) - now)
 
 
 def follow(mark: float, now: float) -> tuple[float, float]:
