@@ -3,6 +3,7 @@
 import re
 from collections.abc import Callable, Iterator
 
+from copyhold.manager.common.lru import LruCache
 from copyhold.manager.kube.errors import RequestInfo
 
 KEPT = 1000
@@ -31,7 +32,7 @@ class Warnings:
 
     def __init__(self, report: Callable[[str], None]) -> None:
         self._report = report
-        self._seen: dict[str, None] = {}  # the most recent one last
+        self._seen: LruCache[str, bool] = LruCache(KEPT)
 
     def read(self, request: RequestInfo, headers: list[tuple[bytes, bytes]]) -> None:
         """Report the new warnings of a response. Admission may quote a written Secret, so that text is withheld."""
@@ -41,9 +42,6 @@ class Warnings:
                     self._once(f"{request.subject}: {_HIDDEN}" if request.sensitive and request.write else text)
 
     def _once(self, text: str) -> None:
-        if text not in self._seen:
+        if not self._seen.get(text):
             self._report(text)
-        self._seen.pop(text, None)
-        self._seen[text] = None
-        if len(self._seen) > KEPT:
-            del self._seen[next(iter(self._seen))]
+            self._seen.put(text, True)

@@ -12,7 +12,6 @@ from __future__ import annotations
 import asyncio
 import sys
 import time
-from collections import OrderedDict
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any
@@ -22,6 +21,7 @@ import orjson
 from copyhold.apis.problems import Gone, Invalid, Problem, Unavailable
 from copyhold.apis.reasons import Reason
 from copyhold.manager.common import processes
+from copyhold.manager.common.lru import LruCache
 from copyhold.manager.render import wire
 from copyhold.manager.render.gosyntax import CONVERTER
 from copyhold.manager.render.nullable import is_nullable, null_paths, nullable_tree
@@ -52,9 +52,9 @@ class Schemas:
         self._clock = clock
         self._index: dict[str, str] = {}  # "apis/apps/v1" -> its URL, which contains its hash
         self._read_at = float("-inf")
-        self._trees: OrderedDict[str, tuple[str, Tree]] = OrderedDict()
+        self._trees: LruCache[str, tuple[str, Tree]] = LruCache(CACHED)
         # When each kind without a schema was first requested.
-        self._first_requested: OrderedDict[tuple[str, str], float] = OrderedDict()
+        self._first_requested: LruCache[tuple[str, str], float] = LruCache(CACHED)
         self._reading = asyncio.Lock()
 
     async def coerce(self, ref: Ref, manifest: Manifest, scalars: Sequence[Path], source: str = "") -> Manifest:
@@ -97,10 +97,8 @@ class Schemas:
 
     def _cached_tree(self, place: str) -> Tree | None:
         """Return the cached tree, or None if there is none or the index has expired."""
-        if place not in self._trees or self._clock() - self._read_at > INDEX_AGE:
-            return None
-        self._trees.move_to_end(place)
-        return self._trees[place][1]
+        known = self._trees.get(place)
+        return None if known is None or self._clock() - self._read_at > INDEX_AGE else known[1]
 
     async def _load(self, place: str) -> Tree:
         """Return the tree for the current index. The document is fetched again only if its hash has changed."""
@@ -110,16 +108,14 @@ class Schemas:
         url = self._index.get(place)
         if url is None:
             return _NOTHING
-        known, tree = self._trees.get(place, ("", _NOTHING))
+        known, tree = self._trees.get(place) or ("", _NOTHING)
         if known != url:
             try:
                 tree = await reduce_in_child(await self._fetch(url), place)
             except Problem:
                 self._read_at = float("-inf")  # the index may be older than the document
                 raise
-            self._trees[place] = (url, tree)
-            while len(self._trees) > CACHED:
-                self._trees.popitem(last=False)
+            self._trees.put(place, (url, tree))
         return tree
 
     async def _read_index(self) -> dict[str, str]:
@@ -131,9 +127,8 @@ class Schemas:
 
     def _wait_for_schema(self, api_version: str, kind: str) -> None:
         """A new CRD is served shortly before its schema. Raise Unavailable for PUBLISHING seconds, then continue without it."""
-        since = self._first_requested.setdefault((api_version, kind), self._clock())
-        if len(self._first_requested) > CACHED:
-            self._first_requested.popitem(last=False)
+        if (since := self._first_requested.get((api_version, kind))) is None:
+            since = self._first_requested.put((api_version, kind), self._clock())
         if self._index and self._clock() - since < PUBLISHING:
             raise Unavailable(f"the server has no schema of {kind} in {api_version} yet", retry_after=1.0)
 

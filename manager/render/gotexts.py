@@ -1,9 +1,7 @@
 """Runs Go templates in the worker: parses each once, executes it for each job, and parses the output into documents."""
 
 import os
-from collections import OrderedDict
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any
 
@@ -11,6 +9,7 @@ import orjson
 
 from copyhold.apis.problems import Invalid
 from copyhold.apis.reasons import Reason
+from copyhold.manager.common.lru import LruCache
 from copyhold.manager.render import text, wire
 from copyhold.manager.render.gotemplate import sprig
 from copyhold.manager.render.gotemplate.bounds import ExecutionBudget
@@ -30,14 +29,12 @@ KEPT = 256 << 10
 """The total characters of the cached templates. Their trees need about fifty times as much memory."""
 
 
-@dataclass(slots=True)
 class Parsed:
     """A cache of parsed templates. The least recently used are evicted when the total exceeds `most` characters."""
 
-    most: int = KEPT
-    _known: OrderedDict[tuple[str, str], GoTemplate] = field(default_factory=OrderedDict)
-    _size: int = 0
-    functions: Functions = field(default_factory=lambda: ALL)
+    def __init__(self, most: int = KEPT, functions: Functions = ALL) -> None:
+        self._most, self._functions = most, functions
+        self._known: LruCache[tuple[str, str], GoTemplate] = LruCache(most, size=lambda key, _: len(key[1]))
 
     def template(self, name: str, source: str) -> GoTemplate:
         """The template of this text. Raises Invalid."""
@@ -48,17 +45,11 @@ class Parsed:
 
     def parse(self, name: str, source: str) -> GoTemplate:
         """The template of this text. Raises TemplateError."""
-        known = self._known.get((name, source))
-        if known is not None:
-            self._known.move_to_end((name, source))
-            return known
-        template = parse(name, source, self.functions)
-        if len(source) <= self.most:
-            self._known[name, source] = template
-            self._size += len(source)
-        while self._size > self.most:
-            (_, oldest), _ = self._known.popitem(last=False)
-            self._size -= len(oldest)
+        template = self._known.get((name, source))
+        if template is None:
+            template = parse(name, source, self._functions)
+            if len(source) <= self._most:
+                self._known.put((name, source), template)
         return template
 
 

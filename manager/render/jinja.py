@@ -8,7 +8,6 @@ operation. The worker process (`worker`) limits loops, memory and output.
 import functools
 import operator
 import re
-from collections import OrderedDict
 from collections.abc import Callable, Iterator, Mapping, MutableMapping
 from types import TracebackType
 from typing import Any
@@ -21,6 +20,7 @@ from jinja2.utils import missing
 from jinja2.visitor import NodeTransformer
 
 from copyhold.apis.values import value_class
+from copyhold.manager.common.lru import LruCache
 from copyhold.manager.render import gosyntax, layout, template_warnings, unknown_names
 from copyhold.manager.render.functions import CLOCKED, DECODERS, FILTERS, GLOBALS, LONGEST, BadArguments, tojson
 from copyhold.manager.render.lexer import COMMENT, ScriptLexer
@@ -325,19 +325,13 @@ class CompiledTemplate:
 VALUES = ValueEnvironment()
 TEXTS = TextEnvironment()
 
-_compiled: OrderedDict[tuple[bool, str], CompiledTemplate] = OrderedDict()
+_compiled: LruCache[tuple[bool, str], CompiledTemplate] = LruCache(CACHED)
 
 
 def compile_template(source: str, *, text: bool = False, known: Names = NO_NAMES) -> CompiledTemplate:
     """The template, from the cache or compiled now. Raises Failed, whose hint uses the `known` names."""
     key = (text, source)
-    if key in _compiled:
-        _compiled.move_to_end(key)
-        return _compiled[key]
-    made = _compiled[key] = _compile(source, TEXTS if text else VALUES, known, typed=not text)
-    if len(_compiled) > CACHED:
-        _compiled.popitem(last=False)
-    return made
+    return _compiled.get(key) or _compiled.put(key, _compile(source, TEXTS if text else VALUES, known, typed=not text))
 
 
 def is_template(text: str) -> bool:

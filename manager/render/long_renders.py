@@ -5,7 +5,6 @@ stops its first attempt. The pool then sends it again on its own, and the worker
 """
 
 import hashlib
-from collections import OrderedDict
 from collections.abc import Callable, Sequence
 from contextvars import ContextVar
 
@@ -13,6 +12,7 @@ import orjson
 
 from copyhold.apis.meta import Manifest
 from copyhold.apis.values import value_class
+from copyhold.manager.common.lru import LruCache
 from copyhold.manager.render import wire
 from copyhold.manager.render.documents import GoJob
 from copyhold.manager.render.requests import gojob_as_sent
@@ -37,36 +37,26 @@ class LongRenders:
     """The worker's answers for the most recently used long jobs."""
 
     def __init__(self, most: int = KEPT) -> None:
-        self._most = most
-        self._size = 0
-        self._entries: OrderedDict[bytes, _Entry] = OrderedDict()
+        self._cache: LruCache[bytes, _Entry] = LruCache(most, size=lambda _, entry: entry.size)
 
     def find(self, jobs: Sequence[GoJob]) -> list[Manifest | None]:
         """For each job, the cached answer or None. Only the inputs of templates that were long before are hashed."""
-        templates = {entry.template for entry in self._entries.values()}
+        templates = {entry.template for entry in self._cache.entries.values()}
         return [self._find(job) if hash(job.text) in templates else None for job in jobs]
 
     def keep(self, job: GoJob, answer: Manifest) -> None:
         """Cache an answer. If it depends on the time or on random values, record only that the job is long."""
         kept: Manifest = answer if answer.get("repeatable") else wire.LONG
-        key = _digest(job)
         entry = _Entry(hash(job.text), kept, _ENTRY + len(kept.get("text", "")) + 40 * len(kept.get("lines", ())))
-        if (former := self._entries.pop(key, None)) is not None:
-            self._size -= former.size
-        self._entries[key] = entry
-        self._size += entry.size
-        while self._size > self._most:
-            self._size -= self._entries.popitem(last=False)[1].size
+        self._cache.put(_digest(job), entry)
 
     def _find(self, job: GoJob) -> Manifest | None:
         try:
             key = _digest(job)
         except orjson.JSONEncodeError:
             return None  # the pool reports such inputs
-        if key not in self._entries:
-            return None
-        self._entries.move_to_end(key)
-        return self._entries[key].answer
+        entry = self._cache.get(key)
+        return None if entry is None else entry.answer
 
 
 def _digest(job: GoJob) -> bytes:

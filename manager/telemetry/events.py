@@ -12,7 +12,7 @@ The field length limits are those of the API server. Notes follow the rule of `a
 """
 
 import asyncio
-from collections import OrderedDict, deque
+from collections import deque
 from collections.abc import Awaitable, Callable
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
@@ -25,6 +25,7 @@ from copyhold.apis.meta import GROUP, Manifest, Ref
 from copyhold.apis.problems import Forbidden, Gone, Problem, Stale, Unavailable
 from copyhold.apis.reasons import Reason
 from copyhold.apis.values import value_class
+from copyhold.manager.common.lru import LruCache
 from copyhold.manager.kube.interfaces import Cluster, Resource
 from copyhold.manager.telemetry.metrics import Metrics
 from copyhold.policy.delays import exponential
@@ -145,9 +146,9 @@ class Recorder:
         self._clock = clock
         self._pause = pause
         self._queue: deque[tuple[Notice, Manifest]] = deque()
-        self._series: OrderedDict[Notice, Series] = OrderedDict()
+        self._series: LruCache[Notice, Series] = LruCache(KEPT_BOUND, on_remove=lambda notice, _: self._dirty.discard(notice))
         self._dirty: set[Notice] = set()
-        self._buckets: OrderedDict[str, Bucket] = OrderedDict()
+        self._buckets: LruCache[str, Bucket] = LruCache(KEPT_BOUND)
         self._wake = asyncio.Event()
         self._numbers = count()
 
@@ -155,7 +156,7 @@ class Recorder:
         """Queue an Event, or increase the count of a recent identical one."""
         now = self._clock()
         notice = replace(notice, note=_cut(notice.note, NOTE_BOUND), action=_cut(notice.action or notice.reason, WORD_BOUND))
-        known = self._series.get(notice)
+        known = self._series.entries.get(notice)
         if known is not None and now - known.last <= SERIES_GAP:
             self._keep(notice, replace(known, last=now, count=known.count + 1))
             self._count(EventResult.FOLDED)
@@ -183,7 +184,7 @@ class Recorder:
         """Write all queued Events, and the series that are due. With `final`, write all series."""
         while self._queue:
             await self._create(*self._queue.popleft())
-        for notice in sorted(self._dirty, key=lambda each: self._series[each].written_at):
+        for notice in sorted(self._dirty, key=lambda each: self._series.entries[each].written_at):
             if notice not in self._dirty:
                 # It was dropped during an earlier write.
                 continue
@@ -203,7 +204,7 @@ class Recorder:
     async def _create(self, notice: Notice, manifest: Manifest) -> None:
         namespace, name = manifest["metadata"]["namespace"], manifest["metadata"]["name"]
         done = await self._try(notice, lambda: self._post(notice, namespace, manifest))
-        known = self._series.get(notice)
+        known = self._series.entries.get(notice)
         if known is None or known.name != name:
             return
         if done:
@@ -211,7 +212,7 @@ class Recorder:
             self._keep(notice, replace(known, created=True))
         else:
             # There is no Event to patch, so the next occurrence creates a new one.
-            self._drop(notice)
+            self._series.discard(notice)
 
     async def _post(self, notice: Notice, namespace: str, manifest: Manifest) -> Manifest:
         """Create an Event. The one about targets that were left behind must outlive a parent's deleted namespace."""
@@ -224,15 +225,15 @@ class Recorder:
         return await self._cluster.create(EVENTS, DEFAULT_NAMESPACE, elsewhere)
 
     async def _patch(self, notice: Notice) -> None:
-        series = self._series[notice]
+        series = self._series.entries[notice]
         body: Manifest = {"series": {"count": series.count, "lastObservedTime": _micro(series.last)}}
         if await self._try(notice, lambda: self._cluster.merge_patch(EVENTS, series.namespace, series.name, body)):
             self._count(EventResult.PATCHED)
             now = self._clock()
-            if (known := self._series.get(notice)) is not None and known.name == series.name:
+            if (known := self._series.entries.get(notice)) is not None and known.name == series.name:
                 self._keep(notice, replace(known, written=series.count, written_at=now))
         else:
-            self._drop(notice)
+            self._series.discard(notice)
 
     async def _try(self, notice: Notice, send: Callable[[], Awaitable[Manifest]]) -> bool:
         """Send a request, and retry it after a transient error. Returns False if the Event is lost."""
@@ -262,31 +263,21 @@ class Recorder:
         return False
 
     def _keep(self, notice: Notice, series: Series) -> None:
-        self._series[notice] = series
-        self._series.move_to_end(notice)
+        self._series.put(notice, series)
         if series.dirty:
             self._dirty.add(notice)
         else:
             self._dirty.discard(notice)
-        if len(self._series) > KEPT_BOUND:
-            self._drop(next(iter(self._series)))
-
-    def _drop(self, notice: Notice) -> None:
-        self._series.pop(notice, None)
-        self._dirty.discard(notice)
 
     def _take_token(self, uid: str, now: datetime) -> bool:
-        bucket = self._buckets.get(uid, Bucket(float(BURST), now)).filled(now)
+        bucket = (self._buckets.get(uid) or Bucket(float(BURST), now)).filled(now)
         granted = bucket.grants
-        self._buckets[uid] = replace(bucket, tokens=max(bucket.tokens - granted, 0.0))
-        self._buckets.move_to_end(uid)
-        if len(self._buckets) > KEPT_BOUND:
-            self._buckets.popitem(last=False)
+        self._buckets.put(uid, replace(bucket, tokens=max(bucket.tokens - granted, 0.0)))
         return granted
 
     def _due(self, notice: Notice) -> datetime:
-        bucket = self._buckets.get(notice.uid)
-        due = self._series[notice].written_at + PATCH_GAP
+        bucket = self._buckets.entries.get(notice.uid)
+        due = self._series.entries[notice].written_at + PATCH_GAP
         return due if bucket is None else max(due, bucket.ready_at())
 
     def _next_due(self) -> datetime | None:

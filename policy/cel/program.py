@@ -1,8 +1,7 @@
 """Compiles an expression to a `Program` that can be evaluated many times. Programs are kept in a cache of limited size."""
 
-import threading
-from collections import OrderedDict
 from collections.abc import Mapping
+from functools import lru_cache
 from typing import Any
 
 from copyhold.apis.values import value_class
@@ -88,20 +87,12 @@ def program(text: str, environment: Environment) -> Program:
 
 def compile(text: str, variables: Mapping[str, Type | str], limits: Limits = LIMITS) -> Program:
     """Compile an expression with the variables (name -> CEL type), using the cache. Raises CelError with line and column."""
-    key = (text, limits, *sorted(variables.items()))
-    with _lock:
-        if key in _programs:
-            _programs.move_to_end(key)
-            return _programs[key]
-    made = program(text, Environment(typed(variables), default(), limits=limits))
-    with _lock:
-        kept = _programs.setdefault(key, made)
-        if len(_programs) > CACHED:
-            _programs.popitem(last=False)
-    return kept
+    return _cached(text, tuple(variables.items()), limits)
 
 
-_programs: OrderedDict[tuple[Any, ...], Program] = OrderedDict()
-_lock = threading.Lock()
+@lru_cache(maxsize=CACHED)
+def _cached(text: str, variables: tuple[tuple[str, Type | str], ...], limits: Limits) -> Program:
+    return program(text, Environment(typed(dict(variables)), default(), limits=limits))
+
 
 __all__ = ["CACHED", "CelError", "Exhausted", "Program", "compile", "program"]

@@ -1,6 +1,5 @@
 """Authorizes requests by the stored Roles, ClusterRoles and bindings, and reloads them when they change."""
 
-from collections import OrderedDict
 from collections.abc import Iterator
 
 from copyhold.apis.meta import Manifest
@@ -8,6 +7,7 @@ from copyhold.apis.values import value_class
 from copyhold.manager.apimachinery.meta.attributes import ACCOUNT_PREFIX, MASTERS, AuthDecision, RequestAttributes, User
 from copyhold.manager.apimachinery.meta.causes import quote
 from copyhold.manager.apimachinery.meta.status import StatusError
+from copyhold.manager.common.lru import LruCache
 from copyhold.manager.embedded.auth.objects import Objects
 from copyhold.manager.embedded.auth.refusal import refusal
 from copyhold.manager.embedded.auth.rule import RbacRule
@@ -56,7 +56,7 @@ class RbacAuthorizer:
     def __init__(self, objects: Objects) -> None:
         self._objects = objects
         self._stamp: tuple[int, ...] = ()
-        self._answers: OrderedDict[tuple[object, ...], tuple[list[GrantedRule], str]] = OrderedDict()
+        self._answers: LruCache[tuple[object, ...], tuple[list[GrantedRule], str]] = LruCache(KEPT)
         self._bindings: dict[str, tuple[int, _Bindings]] = {}
         self._rules: dict[StoreKey, tuple[str, tuple[RbacRule, ...]]] = {}
 
@@ -93,8 +93,7 @@ class RbacAuthorizer:
     def _matching_grants(self, asked: RequestAttributes) -> tuple[list[GrantedRule], str]:
         stamp = tuple(map(self._objects.touched, RESOURCES))
         if stamp != self._stamp:
-            self._answers.clear()
-            self._stamp = stamp
+            self._answers, self._stamp = LruCache(KEPT), stamp
         user = asked.user
         # The key omits the object's name, so requests for many objects share one entry.
         question = (
@@ -112,10 +111,7 @@ class RbacAuthorizer:
             found, errors = self._resolve(user, asked.namespace)
             # The real server starts the reason for a denial with the name of the authorizer.
             trouble = f"rbac: RBAC: {_join_errors(errors)}" if errors else ""
-            known = [grant for grant in found if grant.rule.concerns(asked)], trouble
-            self._answers[question] = known
-            if len(self._answers) > KEPT:
-                self._answers.popitem(last=False)
+            known = self._answers.put(question, ([grant for grant in found if grant.rule.concerns(asked)], trouble))
         return known
 
     def _resolve(self, user: User, namespace: str) -> tuple[list[GrantedRule], list[str]]:

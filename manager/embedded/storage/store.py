@@ -8,7 +8,7 @@ The revision starts above 1, grows by one for each change to any object, and is 
 `at` returns any collection as it was at a revision, as long as the changes since then are retained.
 """
 
-from collections import OrderedDict, deque
+from collections import deque
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from enum import StrEnum
@@ -19,6 +19,7 @@ import orjson
 
 from copyhold.apis.meta import Manifest
 from copyhold.manager.apimachinery.meta.status import expired
+from copyhold.manager.common.lru import LruCache
 
 WINDOW = 10_000
 """The number of changes to keep for watches and paginated lists."""
@@ -94,7 +95,7 @@ class Store:
         self._objects: dict[str, Objects] = {}
         self._ring: deque[StoreChange] = deque(maxlen=window)
         self._forgotten = FIRST  # the latest revision whose change is no longer retained
-        self._decoded: OrderedDict[int, tuple[Stored, Manifest]] = OrderedDict()
+        self._decoded: LruCache[int, tuple[Stored, Manifest]] = LruCache(DECODED)
         self._listeners: dict[str, list[Listener]] = {}
         self._touched: dict[str, int] = {}
 
@@ -119,10 +120,7 @@ class Store:
     def decode(self, stored: Stored) -> Manifest:
         """Decode a stored object, using the cache."""
         known = self._decoded.get(id(stored))
-        if known is not None:
-            self._decoded.move_to_end(id(stored))
-            return known[1]
-        return self._remember(stored, orjson.loads(stored.raw))
+        return self._remember(stored, orjson.loads(stored.raw)) if known is None else known[1]
 
     def members(self, resource: str, namespace: str = "") -> list[Stored]:
         """Return the objects of a resource, sorted by key. An empty `namespace` means all namespaces."""
@@ -236,9 +234,7 @@ class Store:
 
     def _remember(self, stored: Stored, manifest: Manifest) -> Manifest:
         # The key is `id(stored)`. The entry keeps `stored` alive, so the id cannot be reused.
-        self._decoded[id(stored)] = (stored, manifest)
-        if len(self._decoded) > DECODED:
-            self._decoded.popitem(last=False)
+        self._decoded.put(id(stored), (stored, manifest))
         return manifest
 
 

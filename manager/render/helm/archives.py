@@ -7,7 +7,6 @@ requests do not each wait for an unreachable repository. While it is unreachable
 import asyncio
 import shutil
 import sys
-from collections import OrderedDict
 from collections.abc import Sequence
 from dataclasses import asdict, replace
 from os import environ, getpid
@@ -22,6 +21,7 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.values import value_class
 from copyhold.manager.common import processes
 from copyhold.manager.common.logs import logger
+from copyhold.manager.common.lru import LruCache
 from copyhold.manager.render import wire
 from copyhold.manager.render.helm.chart import ChartRef
 from copyhold.manager.render.helm.pull.job import MIB, Pulled, PullJob, PullLimits
@@ -61,6 +61,10 @@ class Archive:
     api_groups: frozenset[str] | None = None  # those that it can see in `.Capabilities`; None for all
 
 
+def _archive_cache() -> LruCache[str, Archive]:
+    return LruCache(ROOM, size=lambda _, archive: archive.size, on_remove=lambda _, archive: archive.path.unlink())
+
+
 class Archives:
     """Pulls charts, and caches up to `ROOM` bytes of them. A range of versions is pulled again after `latest` seconds.
 
@@ -79,11 +83,10 @@ class Archives:
     ) -> None:
         self._allowed, self._servers = tuple(allowed), tuple(servers)
         self._limits = limits or PullLimits()
-        self._capacity = ROOM
         self._latest = latest
         self._allow_digest_mismatch = allow_digest_mismatch
         self._folder: TempDir | None = None
-        self._cache: OrderedDict[str, Archive] = OrderedDict()
+        self._cache = _archive_cache()
         self._pulls: dict[str, asyncio.Task[Archive]] = {}
         self._failures: dict[str, tuple[float, Problem]] = {}
         self._slots = asyncio.Semaphore(concurrent)
@@ -94,7 +97,6 @@ class Archives:
         key = chart.digest
         kept = self._cache.get(key)
         if kept is not None and monotonic() < kept.good_until:
-            self._cache.move_to_end(key)
             return kept
         failed = self._failures.get(key)
         if failed is not None and monotonic() < failed[0]:
@@ -107,7 +109,7 @@ class Archives:
 
     def outage(self, chart: ChartRef) -> str:
         """Why `get` returns an archive that may be outdated, or an empty string."""
-        kept = self._cache.get(chart.digest)
+        kept = self._cache.entries.get(chart.digest)
         return kept.outage if kept else ""
 
     async def close(self) -> None:
@@ -116,7 +118,7 @@ class Archives:
         for task in tasks:
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)
-        self._cache.clear()
+        self._cache = _archive_cache()
         if self._folder is not None:
             self._folder.remove()
             self._folder = None
@@ -135,28 +137,15 @@ class Archives:
                 took = monotonic() - started
                 logger().warning("chart not pulled", chart=str(chart), problem=problem, seconds=round(took, 3))
                 now = monotonic()
-                if isinstance(problem, RepositoryUnreachable) and key in self._cache:
-                    self._cache[key] = replace(self._cache[key], good_until=now + self._latest, outage=problem.message)
-                    self._cache.move_to_end(key)
-                    return self._cache[key]
+                if isinstance(problem, RepositoryUnreachable) and (kept := self._cache.get(key)) is not None:
+                    return self._cache.put(key, replace(kept, good_until=now + self._latest, outage=problem.message))
                 self._failures = {each: failure for each, failure in self._failures.items() if failure[0] > now}
                 self._failures[key] = (now + took, problem)
                 raise
         seconds = round(monotonic() - started, 3)
         logger().info("chart pulled", chart=str(chart), digest=archive.digest, bytes=archive.size, seconds=seconds)
-        self._keep(key, archive)
-        return archive
-
-    def _keep(self, key: str, archive: Archive) -> None:
-        self._drop(key)
-        self._cache[key] = archive
-        while len(self._cache) > 1 and sum(each.size for each in self._cache.values()) > self._capacity:
-            self._drop(next(iter(self._cache)))
-
-    def _drop(self, key: str) -> None:
-        before = self._cache.pop(key, None)
-        if before is not None:
-            before.path.unlink()
+        self._cache.discard(key)  # deletes the file of the outdated archive
+        return self._cache.put(key, archive)
 
     async def _pull(self, chart: ChartRef) -> Archive:
         into = self._file()
@@ -181,7 +170,7 @@ class Archives:
     def _file(self) -> Path:
         if self._folder is None:
             self._folder = TempDir()
-            self._capacity = min(ROOM, shutil.disk_usage(self._folder.path).total // 2)
+            self._cache.capacity = min(ROOM, shutil.disk_usage(self._folder.path).total // 2)
         self._count += 1
         return self._folder.path / f"{self._count}.tgz"
 

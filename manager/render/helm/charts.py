@@ -1,7 +1,6 @@
 """Renders a Helm chart to YAML: pulls it within limits, runs `helm template`, and caches the result."""
 
 import asyncio
-from collections import OrderedDict
 from collections.abc import Sequence
 from hashlib import sha256
 from typing import Any, Final
@@ -9,6 +8,7 @@ from typing import Any, Final
 import orjson
 
 from copyhold.apis.problems import Unavailable
+from copyhold.manager.common.lru import LruCache
 from copyhold.manager.common.progress import rendering
 from copyhold.manager.render.helm import binary
 from copyhold.manager.render.helm.archives import PULLS, Archive, Archives, RepositoryUnreachable
@@ -61,7 +61,7 @@ class Charts:
             allow_digest_mismatch=allow_digest_mismatch,
         )
         self._runs = asyncio.Semaphore(concurrent_runs)
-        self._results: OrderedDict[str, str] = OrderedDict()
+        self._results: LruCache[str, str] = LruCache(KEPT, size=lambda _, text: len(text))
 
     @classmethod
     def of(cls, settings: ControllerSettings, **more: Any) -> Charts:
@@ -86,10 +86,8 @@ class Charts:
         async with self._runs:
             archive = await self._archives.get(release.chart)  # the archive may have been evicted during the wait
             key = _key(program, release, archive)
-            if key not in self._results:  # an earlier caller may have rendered the same release
-                self._keep(key, await self._run_helm(program, release, archive))
-            self._results.move_to_end(key)
-            return self._results[key]
+            known = self._results.get(key)  # an earlier caller may have rendered the same release
+            return self._results.put(key, await self._run_helm(program, release, archive)) if known is None else known
 
     async def render_anew(self, release: Release, lookup: Lookup | None = None) -> str:
         """Like `render`, without the cache. `lookup` needs a release with capabilities. Also raises the problems of `lookup`."""
@@ -130,12 +128,6 @@ class Charts:
             )
         except OSError as error:
             raise Unavailable(f"{release.chart}: helm cannot be run: {error.strerror or type(error).__name__}") from error
-
-    def _keep(self, key: str, text: str) -> None:
-        self._results[key] = text
-        size = sum(map(len, self._results.values()))
-        while len(self._results) > 1 and size > KEPT:
-            size -= len(self._results.popitem(last=False)[1])
 
 
 def _key(program: str, release: Release, archive: Archive) -> str:

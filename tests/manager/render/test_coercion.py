@@ -242,5 +242,5 @@ async def test_the_documents_of_a_real_server_are_understood(api: Api) -> None:
             manifest = [manifest] if isinstance(step, int) else {step: manifest}
         coerced = await schemas.coerce(Ref(group, version, kind, "", "x"), manifest, (path,))
         assert (coerced != manifest) is string, (kind, path)
-    sizes = [len(orjson.dumps(tree)) for _, tree in schemas._trees.values()]
+    sizes = [len(orjson.dumps(tree)) for _, tree in schemas._trees.entries.values()]
     assert max(sizes) < 100_000

@@ -157,7 +157,7 @@ def test_cache_of_parsed_templates_is_limited() -> None:
     parsed.template("t", "{{ 2 }}123")
     parsed.template("t", "{{ 3 }}123")
     parsed.template("t", "x" * 31)
-    assert [text for _, text in parsed._known] == ["{{ 1 }}123", "{{ 2 }}123", "{{ 3 }}123"]
+    assert [text for _, text in parsed._known.entries] == ["{{ 1 }}123", "{{ 2 }}123", "{{ 3 }}123"]
     parsed.template("t", "{{ 4 }}")
     assert parsed.template("t", "{{ 1 }}123") is not first
 

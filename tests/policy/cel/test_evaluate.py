@@ -235,7 +235,7 @@ def test_program_is_compiled_once_and_the_cache_is_limited() -> None:
     assert cel.compile("object == 1", VARIABLES) is not cel.compile("object == 1", {**VARIABLES, "object": "int"})
     for number in range(cel.CACHED + 10):
         cel.compile(f"object == {number}", VARIABLES)
-    assert len(program._programs) == cel.CACHED
+    assert program._cached.cache_info().currsize == cel.CACHED
 
 
 JSON = st.recursive(
