@@ -3,7 +3,6 @@
 As in kubectl, the content decides between JSON and YAML, and the file name does not. Errors never quote a value.
 """
 
-import codecs
 import json
 import math
 import re
@@ -19,6 +18,7 @@ import orjson
 
 from copyhold.apis.problems import Invalid
 from copyhold.apis.reasons import Reason
+from copyhold.manager.common.decoding import decode_text, decoder_for
 from copyhold.manager.dryrun.syntax_errors import diagnose, duplicate_key, value_limit
 from copyhold.manager.render.text import Unreadable, documents, whole
 
@@ -26,13 +26,6 @@ STDIN = "-"
 LARGEST = 64 * 1024 * 1024
 """The maximum number of characters in one document, with aliases expanded."""
 
-# The first bytes of a file: a byte order mark, or the zero bytes of an ASCII character (YAML 1.2, section 5.2).
-_ENCODINGS = (
-    (re.compile(rb"\0\0\xfe\xff|\0\0\0[^\0]"), "UTF-32BE"),
-    (re.compile(rb"\xff\xfe\0\0|[^\0]\0\0\0"), "UTF-32LE"),
-    (re.compile(rb"\xfe\xff|\0[^\0]"), "UTF-16BE"),
-    (re.compile(rb"\xff\xfe|[^\0]\0"), "UTF-16LE"),
-)
 _CHUNK = 64 * 1024
 _BLANKS = re.compile(r"[ \t\r\n\ufeff]*")
 
@@ -57,8 +50,7 @@ def read_lines(path: str) -> Iterator[str]:
     try:
         with nullcontext(sys.stdin.buffer) if path == STDIN else Path(path).open("rb") as source:
             data = source.read(_CHUNK)
-            encoding = encoding_of(data)
-            decoder = IncrementalNewlineDecoder(codecs.getincrementaldecoder(encoding)(), translate=True)
+            decoder = IncrementalNewlineDecoder(decoder_for(data), translate=True)
             while True:
                 first, *others = decoder.decode(data, final=not data).split("\n")
                 line += first
@@ -71,7 +63,7 @@ def read_lines(path: str) -> Iterator[str]:
     except OSError as error:
         raise _read_error(path, error) from error
     except UnicodeDecodeError as error:
-        raise _decode_error(name_of(path), encoding, error, number) from None
+        raise _decode_error(name_of(path), error, number) from None
     yield line.lstrip("\ufeff").removesuffix("\x1a")
 
 
@@ -79,23 +71,17 @@ def _read_error(path: str, error: OSError) -> Invalid:
     return Invalid(Reason.INVALID, f"{name_of(path)}: cannot be read: {error.strerror}")
 
 
-def _decode_error(name: str, encoding: str, error: UnicodeDecodeError, first_line: int = 1) -> Invalid:
-    line = first_line + error.object[: error.start].decode(encoding).count("\n")
-    return Invalid(Reason.INVALID, f"{name} line {line}: is not text in {encoding}: save the file as UTF-8")
-
-
-def encoding_of(data: bytes) -> str:
-    """The encoding of a text, from its first four bytes."""
-    return next((encoding for start, encoding in _ENCODINGS if start.match(data)), "UTF-8")
+def _decode_error(name: str, error: UnicodeDecodeError, first_line: int = 1) -> Invalid:
+    line = first_line + error.object[: error.start].decode(error.encoding).count("\n")
+    return Invalid(Reason.INVALID, f"{name} line {line}: is not text in {error.encoding.upper()}: save the file as UTF-8")
 
 
 def decode(name: str, data: bytes) -> str:
     """Decode UTF-8, UTF-16 or UTF-32, and normalize the line endings. Raises Invalid."""
-    encoding = encoding_of(data)
     try:
-        text = codecs.decode(data, encoding)
+        text = decode_text(data)
     except UnicodeDecodeError as error:
-        raise _decode_error(name, encoding, error) from None
+        raise _decode_error(name, error) from None
     # `cat` leaves the byte order mark of each file at the start of a line. `copy` on Windows appends Ctrl-Z.
     return re.sub(r"(?m)^\ufeff+", "", re.sub(r"\r\n?", "\n", text)).removesuffix("\x1a")
 

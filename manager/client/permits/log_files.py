@@ -1,6 +1,5 @@
 """Finds the files of a log, and reads their text in pieces, whatever their compression and encoding."""
 
-import codecs
 import gzip
 import sys
 from collections.abc import Iterator
@@ -10,7 +9,7 @@ from pathlib import Path
 from typing import cast
 
 from copyhold.manager.client.permits.export import STANDARD_INPUT
-from copyhold.manager.dryrun.files import encoding_of
+from copyhold.manager.common.decoding import decoder_for
 
 CHUNK = 64 * 1024
 
@@ -38,8 +37,7 @@ def text_of(path: str) -> Iterator[str]:
             if stream.peek(1).startswith(_GZIP_START):
                 stream = stack.enter_context(gzip.GzipFile(fileobj=stream, mode="rb"))
         data = stream.read(4)
-        characters = codecs.getincrementaldecoder(encoding_of(data))("surrogateescape")
-        decoder = IncrementalNewlineDecoder(characters, translate=True)
+        decoder = IncrementalNewlineDecoder(decoder_for(data, "surrogateescape"), translate=True)
         while data:
             yield decoder.decode(data)
             data = stream.read1(CHUNK)

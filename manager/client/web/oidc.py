@@ -22,6 +22,7 @@ from yarl import URL
 from copyhold.apis.problems import Forbidden, Invalid, Problem, Unavailable
 from copyhold.apis.reasons import Reason
 from copyhold.apis.values import value_class
+from copyhold.manager.common.decoding import decode_text
 from copyhold.manager.kube.auth.issuer import ERRORS, FORM, Issuer, json_of
 from copyhold.manager.transport.endpoint import Response
 from copyhold.manager.transport.proxy import basic
@@ -209,7 +210,7 @@ def _read(path: Path | None, flag: str) -> str:
     if path is None:
         return ""
     try:
-        text = path.read_text("utf-8-sig", errors="replace").strip()
+        text = decode_text(path.read_bytes(), "replace").strip()
     except OSError as error:
         raise _invalid(f"the file of {flag} cannot be read ({error.strerror}); check the path") from None
     if not text:

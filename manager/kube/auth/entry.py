@@ -9,6 +9,7 @@ from typing import Any
 from copyhold.apis.problems import Invalid
 from copyhold.apis.reasons import Reason
 from copyhold.apis.values import value_class
+from copyhold.manager.common.decoding import decode_text
 
 _TYPES = {str: "a string", bool: "true or false", list: "a list", dict: "a mapping"}
 
@@ -58,7 +59,7 @@ class Entry:
     def read(self, key: str) -> str:
         """The content of the file that a field names. The error omits the path: users paste keys and tokens there by mistake."""
         try:
-            return (self.file.parent / self.text(key)).read_bytes().decode("utf-8-sig", errors="replace")
+            return decode_text((self.file.parent / self.text(key)).read_bytes(), "replace")
         except (OSError, ValueError) as error:
             why = getattr(error, "strerror", None) or "invalid path"
         raise self.invalid(key, f"names a file that cannot be read ({why}); set a path, absolute or relative to the kubeconfig")
@@ -68,7 +69,7 @@ class Entry:
         if not (data := self.text(f"{key}-data")):
             return self.read(key) if self.text(key) else None
         try:
-            return base64.b64decode("".join(data.split()), validate=True).decode("utf-8-sig", errors="replace")
+            return decode_text(base64.b64decode("".join(data.split()), validate=True), "replace")
         except ValueError:
             raise self.invalid(f"{key}-data", "is not valid base64; set it to the output of `base64 < FILE`") from None
 

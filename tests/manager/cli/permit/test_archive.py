@@ -146,8 +146,9 @@ def test_lines_are_the_same_text_wherever_a_piece_of_the_file_ends(encoding: str
         assert list(files.read_lines(str(path))) == files.read_text(str(path)).split("\n")
 
 
-def test_a_late_line_that_is_not_text_is_named(tmp_path: Path) -> None:
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16-le", "utf-16-be"])
+def test_a_late_line_that_is_not_text_is_named(encoding: str, tmp_path: Path) -> None:
     path = tmp_path / "file"
-    path.write_bytes(b"abc\n" * 50_000 + b"\xff")
+    path.write_bytes(("\ufeff" + "abc\n" * 50_000 + "\udc00").encode(encoding, "surrogatepass"))
     with pytest.raises(Invalid, match="line 50001: is not text"):
         list(files.read_lines(str(path)))
