@@ -1,1 +1,1 @@
-"""Helpers that know nothing of parents or targets: child processes, long loops, caches and YAML output."""
+"""Helpers that know nothing of parents or targets: child processes, long loops, caches, text encodings and YAML."""

@@ -7,7 +7,7 @@ from contextlib import suppress
 
 from yaml.nodes import MappingNode, Node, ScalarNode, SequenceNode
 
-from copyhold.manager.render.text import NODES, Unreadable, line, nodes
+from copyhold.manager.common.yaml_reader import NODES, Unreadable, line, nodes
 
 _CONTROL = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x84\x86-\x9f\ufffe\uffff]")
 _CONFLICT = re.compile(r"(?m)^<{7} ")

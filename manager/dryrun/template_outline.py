@@ -7,8 +7,8 @@ from typing import Any
 
 from copyhold.apis.intent import Engine, Group, Query
 from copyhold.apis.meta import Manifest
+from copyhold.manager.common.yaml_reader import Scalars, Unreadable, document
 from copyhold.manager.dryrun.files import LARGEST
-from copyhold.manager.render.text import Scalars, Unreadable, document
 from copyhold.policy.rbac.placeholders import UNKNOWN, masked_text, masked_value
 
 _SEPARATOR = re.compile(r"^(?:---|\.\.\.)(?=\s|$)", re.MULTILINE)

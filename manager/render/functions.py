@@ -13,8 +13,8 @@ from typing import Any
 import orjson
 from jinja2 import Environment, Undefined, UndefinedError
 
+from copyhold.manager.common import yaml_reader
 from copyhold.manager.common.yaml_writer import template_yaml
-from copyhold.manager.render import text
 from copyhold.manager.render.age import age_key
 from copyhold.manager.render.taint import CheckedText, Slot
 
@@ -70,8 +70,8 @@ def toyaml(value: Any) -> str:
 def fromyaml(value: str) -> Any:
     """The only document of a YAML text."""
     try:
-        return text.document(value, LONGEST)
-    except text.Unreadable as error:
+        return yaml_reader.document(value, LONGEST)
+    except yaml_reader.Unreadable as error:
         raise BadArguments(f"fromyaml: line {error.line} of the text: {error.message}") from None
 
 

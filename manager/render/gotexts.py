@@ -9,8 +9,9 @@ import orjson
 
 from copyhold.apis.problems import Invalid
 from copyhold.apis.reasons import Reason
+from copyhold.manager.common import yaml_reader
 from copyhold.manager.common.lru import LruCache
-from copyhold.manager.render import text, wire
+from copyhold.manager.render import wire
 from copyhold.manager.render.gotemplate import sprig
 from copyhold.manager.render.gotemplate.bounds import ExecutionBudget
 from copyhold.manager.render.gotemplate.errors import Exceeded, TemplateError
@@ -124,7 +125,7 @@ def read(source: str, title: str, limits: wire.WorkerLimits, lines: Sequence[int
     answers: list[Tree] = []
     size = 0
     try:
-        for position, (line, value) in enumerate(text.documents(source, limits.document + limits.inputs)):
+        for position, (line, value) in enumerate(yaml_reader.documents(source, limits.document + limits.inputs)):
             if value is None:
                 continue
             begins = lines[line - 1] if line <= len(lines) else line
@@ -133,7 +134,7 @@ def read(source: str, title: str, limits: wire.WorkerLimits, lines: Sequence[int
                 size += len(written)
                 _check_size(size, len(written), place, title, limits)
                 answers.append({"manifest": orjson.Fragment(written), "source": place, "scalars": [], "position": position})
-    except text.Unreadable as error:
+    except yaml_reader.Unreadable as error:
         raise _unreadable(error, title) from None
     except orjson.JSONEncodeError:
         raise Invalid(Reason.RENDER_FAILED, f"{title}: contains a number or a character that JSON cannot represent") from None
@@ -143,15 +144,15 @@ def read(source: str, title: str, limits: wire.WorkerLimits, lines: Sequence[int
 def check_mapping(source: str, title: str, limits: wire.WorkerLimits) -> None:
     """Raise Invalid unless the text is one YAML map or empty."""
     try:
-        value = text.document(source, limits.document)
-    except text.Unreadable as error:
+        value = yaml_reader.document(source, limits.document)
+    except yaml_reader.Unreadable as error:
         raise _unreadable(error, title) from None
     if not isinstance(value, dict | None):
         kind = "a list" if isinstance(value, list) else "a single value"
         raise Invalid(Reason.RENDER_FAILED, f"{title}: must be a YAML mapping, but is {kind}: write `name: value` pairs")
 
 
-def _unreadable(error: text.Unreadable, title: str) -> Invalid:
+def _unreadable(error: yaml_reader.Unreadable, title: str) -> Invalid:
     where = f", line {error.line} of the rendered text" if error.line else ""
     return Invalid(Reason.RENDER_FAILED, f"{title}{where}: {error.message}")
 

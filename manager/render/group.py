@@ -10,7 +10,8 @@ import orjson
 from copyhold.apis.problems import Invalid
 from copyhold.apis.reasons import Reason
 from copyhold.apis.values import value_class
-from copyhold.manager.render import functions, jinja, template_warnings, text, unknown_names, wire
+from copyhold.manager.common import yaml_reader
+from copyhold.manager.render import functions, jinja, template_warnings, unknown_names, wire
 from copyhold.manager.render.computed import ComputedScalars
 from copyhold.manager.render.insertion import Draft
 from copyhold.manager.render.jinja import CompiledTemplate, Failed
@@ -209,15 +210,15 @@ def _documents(
     computed: ComputedScalars | None = None,
 ) -> Iterator[tuple[Any, str, list[Path]]]:
     try:
-        for node in text.nodes(rendered, events=events):
-            line, value = text.line(node), text.value_of(node, limits.document + limits.inputs)
+        for node in yaml_reader.nodes(rendered, events=events):
+            line, value = yaml_reader.line(node), yaml_reader.value_of(node, limits.document + limits.inputs)
             if value is None:
                 continue
             if not isinstance(value, dict):
-                raise text.Unreadable(line, "the document is not a map: a manifest starts with apiVersion and kind")
+                raise yaml_reader.Unreadable(line, "the document is not a map: a manifest starts with apiVersion and kind")
             if "apiVersion" in value or "kind" in value:
                 yield value, f"template, line {line} of the rendered text", list(computed.paths(node, value)) if computed else []
-    except text.Unreadable as error:
+    except yaml_reader.Unreadable as error:
         where = f", line {error.line} of the rendered text" if error.line else ""
         remedy = ": remove it, or start each manifest with a line `---`" if "duplicate key" in error.message else ""
         raise Invalid(Reason.RENDER_FAILED, f"{prefix}template{where}: {error.message}{remedy}") from None

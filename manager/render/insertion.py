@@ -17,7 +17,7 @@ from typing import Any
 import orjson
 from yaml.events import MappingEndEvent, MappingStartEvent, ScalarEvent, SequenceEndEvent, SequenceStartEvent
 
-from copyhold.manager.render import text
+from copyhold.manager.common import yaml_reader
 from copyhold.manager.render.taint import Part, Slot, parts_of
 
 MARK = f"z{secrets.token_hex(6)}z"  # random, so that the author's own text does not contain it
@@ -86,7 +86,7 @@ class Draft:
             elif kind in (MappingEndEvent, SequenceEndEvent):
                 in_brackets.pop()
             elif in_brackets[-1] and kind is ScalarEvent and self._looks_joined(event):
-                self.joined.append(text.line(event))
+                self.joined.append(yaml_reader.line(event))
             yield event
 
     def _looks_joined(self, event: Any) -> bool:
@@ -105,7 +105,7 @@ class Draft:
                 yield event
             elif not event.style and (whole := _WHOLE.fullmatch(event.value)) and (slot := self._slots[int(whole[1])]).json:
                 if whole[2] == "m" and getattr(next(events), "value", "") != "0":
-                    raise text.Unreadable(text.line(event), _MISPLACED)
+                    raise yaml_reader.Unreadable(yaml_reader.line(event), _MISPLACED)
                 yield from _data(slot.json, event, entries=whole[2] != "v")
             else:
                 event.value, event.implicit = self._string(event), (False, True)
@@ -116,7 +116,7 @@ class Draft:
 
     def _string(self, event: Any) -> str:
         if _UNREPLACED.search(event.value):
-            raise text.Unreadable(text.line(event), _MISPLACED)
+            raise yaml_reader.Unreadable(yaml_reader.line(event), _MISPLACED)
 
         def value(found: re.Match[str]) -> str:
             slot = self._slot(found)
@@ -169,7 +169,7 @@ def _data(json: str, place: Any, *, entries: bool) -> Iterator[Any]:
         place.value, place.implicit = orjson.loads(json), (False, True)
         yield place
         return
-    events = text.parse(json)
+    events = yaml_reader.parse(json)
     next(events), next(events)  # the stream and the document begin
     depth = 0
     for event in events:

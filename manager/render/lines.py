@@ -5,7 +5,7 @@ from itertools import islice
 
 from yaml.nodes import MappingNode, Node, ScalarNode, SequenceNode
 
-from copyhold.manager.render import text
+from copyhold.manager.common import yaml_reader
 from copyhold.policy.ssa.fields import index_of
 
 
@@ -14,11 +14,11 @@ def line_of(source: str, position: int, path: Sequence[str]) -> int | None:
 
     Raises Unreadable.
     """
-    node = next(islice(text.nodes(source), position, None), None)
+    node = next(islice(yaml_reader.nodes(source), position, None), None)
     place = node
     for part in path:
         place, node = _inner(node, part)
-    return None if place is None else text.line(place)
+    return None if place is None else yaml_reader.line(place)
 
 
 def _inner(node: Node | None, part: str) -> tuple[Node | None, Node | None]:

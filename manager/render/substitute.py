@@ -16,7 +16,8 @@ import orjson
 
 from copyhold.apis.problems import Blocked, Invalid
 from copyhold.apis.reasons import Reason
-from copyhold.manager.render import text, wire
+from copyhold.manager.common import yaml_reader
+from copyhold.manager.render import wire
 from copyhold.manager.render.group import expand
 from copyhold.manager.render.tree import Path, Tree, step
 from copyhold.policy.substitution import EXPRESSION, Values, is_null
@@ -98,14 +99,14 @@ class Substitution:
             return re.sub(f"{mark}([0-9]+){mark}", lambda match: held[int(match[1])], marked)
 
         def plain(marked: str) -> Any:
-            return self._plain(written(marked)) if mark in marked else text.scalar(marked)
+            return self._plain(written(marked)) if mark in marked else yaml_reader.scalar(marked)
 
         def quoted(marked: str) -> Any:
             return self.value(written(marked)) if mark in marked else marked
 
         try:
-            read = text.document(_REFERENCE.sub(hold, source), self._most, text.Scalars(plain, quoted))
-        except text.Unreadable as error:
+            read = yaml_reader.document(_REFERENCE.sub(hold, source), self._most, yaml_reader.Scalars(plain, quoted))
+        except yaml_reader.Unreadable as error:
             raise Invalid(Reason.PARAMETERS_UNRESOLVED, f"line {error.line}: {error.message}") from None
         return orjson.dumps(read).decode()
 
@@ -137,7 +138,7 @@ class Substitution:
         if EXPRESSION.fullmatch(source):
             return self.value(source)
         replaced = self.text(source)
-        found = text.scalar(replaced)
+        found = yaml_reader.scalar(replaced)
         return replaced if found is None else found
 
     def _read(self, name: str, source: str) -> Any:
@@ -147,8 +148,8 @@ class Substitution:
             return source
         if name not in self._known:
             try:
-                found = text.document(value, self._most)
-            except text.Unreadable as error:
+                found = yaml_reader.document(value, self._most)
+            except yaml_reader.Unreadable as error:
                 message = (
                     f"YAML cannot read the value of parameter {name}: {error.message}: correct it, or refer to it as ${{{name}}}"
                 )

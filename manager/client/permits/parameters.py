@@ -6,7 +6,7 @@ from typing import Any
 
 from copyhold.apis.values import value_class
 from copyhold.manager.common.frontends import plain
-from copyhold.manager.render.text import Unreadable, document, whole
+from copyhold.manager.common.yaml_reader import Unreadable, document, whole
 
 LARGEST = 1_000_000
 """The maximum length of a value. An object has at most 1.5 MB."""

@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Any, ClassVar, Final
 
 from copyhold.apis.values import value_class
-from copyhold.manager.render import text
+from copyhold.manager.common import yaml_reader
 from copyhold.manager.render.age import age_key
 from copyhold.manager.render.gotemplate import sprig
 from copyhold.manager.render.gotemplate.bounds import LONGEST, ExecutionBudget
@@ -71,17 +71,17 @@ def _uuid(context: CallContext, *parts: str) -> str:
 
 def _yaml_v3_scalar(written: str) -> Any:
     """Unlike kubectl, Go's yaml.v3 reads `yes` and `off` as strings, and `1.0` as a float."""
-    value, lower = text.scalar(written), written.lower()
+    value, lower = yaml_reader.scalar(written), written.lower()
     if isinstance(value, bool):
         return value if lower in ("true", "false") else written
     return float(value) if isinstance(value, int) and "x" not in lower and ("." in lower or "e" in lower) else value
 
 
-def _first_document(budget: ExecutionBudget, source: str, scalars: text.Scalars) -> Any:
+def _first_document(budget: ExecutionBudget, source: str, scalars: yaml_reader.Scalars) -> Any:
     budget.step(len(source) >> 1)
     try:
-        return next((value for _, value in text.documents(source, LONGEST, scalars)), None)
-    except text.Unreadable as error:
+        return next((value for _, value in yaml_reader.documents(source, LONGEST, scalars)), None)
+    except yaml_reader.Unreadable as error:
         raise CallError(f"line {error.line} of the YAML text: {error.message}") from None
 
 
@@ -93,11 +93,11 @@ def _require_container(value: Any, container: type) -> Any:
 
 
 def _from_yaml(budget: ExecutionBudget, source: str) -> Any:
-    return _require_container(_first_document(budget, source, text.Scalars(_yaml_v3_scalar, str)), dict)
+    return _require_container(_first_document(budget, source, yaml_reader.Scalars(_yaml_v3_scalar, str)), dict)
 
 
 def _from_yaml_array(budget: ExecutionBudget, source: str) -> Any:
-    return _require_container(decoded(_first_document(budget, source, text.AS_KUBECTL), integers=float), list)
+    return _require_container(decoded(_first_document(budget, source, yaml_reader.AS_KUBECTL), integers=float), list)
 
 
 def _from_json_array(context: CallContext, source: str) -> Any:

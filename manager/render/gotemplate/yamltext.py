@@ -8,7 +8,7 @@ from functools import cmp_to_key, partial
 from os.path import commonprefix
 from typing import Any, Final
 
-from copyhold.manager.render import text as yaml_reader
+from copyhold.manager.common import yaml_reader
 from copyhold.manager.render.gotemplate.bounds import LONGEST, NESTED, ExecutionBudget
 from copyhold.manager.render.gotemplate.errors import Exceeded
 from copyhold.manager.render.gotemplate.sprig.objects import JsonObject

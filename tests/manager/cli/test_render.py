@@ -8,7 +8,7 @@ from click.testing import CliRunner
 
 from copyhold.manager.cli.commands import main
 from copyhold.manager.cli.plan_output.text import OFFLINE
-from copyhold.manager.render.text import documents
+from copyhold.manager.common.yaml_reader import documents
 from tests.support.manager.render_command import NAMESPACE, PARENT, call
 
 pytestmark = pytest.mark.usefixtures("shared_workers")

@@ -9,8 +9,8 @@ import yaml
 from hypothesis import example, given
 from hypothesis import strategies as st
 
+from copyhold.manager.common.yaml_reader import document
 from copyhold.manager.common.yaml_writer import compact_yaml, template_yaml, to_yaml
-from copyhold.manager.render.text import document
 from copyhold.policy.kube.deep_json import decode_json, limit_depth
 
 WORDS = [

@@ -8,7 +8,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from copyhold.manager.render import insertion, text
+from copyhold.manager.common import yaml_reader
+from copyhold.manager.render import insertion
 from copyhold.manager.render.functions import b64encode, sha256sum, tojson, toyaml
 from copyhold.manager.render.jinja import GLOBALS, compile_template
 from copyhold.manager.render.taint import taint
@@ -20,7 +21,7 @@ def read(source: str, **untrusted: Any) -> Any:
     """The only document of a template, in which `<v>` is short for `{{ v }}`."""
     rendered = compile_template(source.replace("<v>", "{{ v }}"), text=True).value({**GLOBALS, **taint(untrusted)})
     draft = insertion.Draft(rendered)
-    ((_, document),) = text.documents(draft.text, MOST, events=draft.events)
+    ((_, document),) = yaml_reader.documents(draft.text, MOST, events=draft.events)
     return document
 
 
@@ -118,8 +119,8 @@ def test_a_plain_word_gives_the_same_result_as_pasting_it(value: str) -> None:
     compared = 0
     for source in POSITIONS:
         rendered = compile_template(source.replace("<v>", "{{ v }}"), text=True).value({**GLOBALS, "v": taint(value)})
-        with suppress(text.Unreadable):  # the pasted text is not YAML
-            pasted = text.document(rendered, MOST)
+        with suppress(yaml_reader.Unreadable):  # the pasted text is not YAML
+            pasted = yaml_reader.document(rendered, MOST)
             assert read(source, v=value) == pasted or "&x<v>" in source or "toyaml }}\n    e" in source, source
             compared += 1
     assert compared > len(POSITIONS) - 8
@@ -182,7 +183,7 @@ def test_only_the_author_chooses_a_type(source: str, result: Any) -> None:
     ],
 )
 def test_an_error_has_its_line_and_neither_a_value_nor_a_placeholder(source: str, line: int, message: str) -> None:
-    with pytest.raises(text.Unreadable, match=message) as caught:
+    with pytest.raises(yaml_reader.Unreadable, match=message) as caught:
         read(source, v="hunter\n2")
     assert caught.value.line == line
     assert "hunter" not in caught.value.message

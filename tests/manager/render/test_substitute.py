@@ -12,7 +12,8 @@ from hypothesis import strategies as st
 from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Blocked, Invalid, Problem
 from copyhold.apis.reasons import Reason
-from copyhold.manager.render import text, wire
+from copyhold.manager.common import yaml_reader
+from copyhold.manager.render import wire
 from copyhold.manager.render.documents import ChartJob, ChartTexts, Document, SubstitutionJob
 from copyhold.manager.render.pool import Renderer
 from copyhold.manager.render.substitute import Substitution, chart, manifests
@@ -118,8 +119,8 @@ def test_an_escaped_text_comes_back_as_it_was(source: str) -> None:
 def test_expression_is_parsed_as_yaml(value: str) -> None:
     substitution = Substitution(Values({"X": value}, "build"), LIMITS.job)
     try:
-        expected = text.document(value, LIMITS.job)
-    except text.Unreadable:
+        expected = yaml_reader.document(value, LIMITS.job)
+    except yaml_reader.Unreadable:
         with pytest.raises(Invalid):
             substitution.value("${{X}}")
         return

@@ -15,8 +15,8 @@ import pytest
 import yaml
 
 from copyhold.apis.problems import Invalid, Problem, Unavailable
+from copyhold.manager.common.yaml_reader import document
 from copyhold.manager.kube.config import load
-from copyhold.manager.render.text import document
 from tests.manager.kube.auth.setting import CANARY, OTHER, ROOT, Ask, Setting, encoded, shown
 from tests.support.charts import Answer, Request, served
 from tests.support.proxies import forward_proxy

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from copyhold.manager.render import text
+from copyhold.manager.common import yaml_reader
 from copyhold.manager.render.functions import tojson, toyaml
 
 MOST = 1 << 20
@@ -14,7 +14,7 @@ MOST = 1 << 20
 
 def read(yaml: str) -> list[Any]:
     """The documents without their lines."""
-    return [value for _, value in text.documents(yaml, MOST)]
+    return [value for _, value in yaml_reader.documents(yaml, MOST)]
 
 
 # Compared with `kubectl label --local -o json` of Kubernetes 1.36.
@@ -64,7 +64,7 @@ def test_scalar_is_parsed_as_by_kubectl(plain: str, value: Any) -> None:
 
 
 def test_documents_have_their_lines_and_empty_ones_are_null() -> None:
-    assert list(text.documents("---\n---\nx: 1\n---\n\n- 2\n", MOST)) == [(2, None), (3, {"x": 1}), (6, [2])]
+    assert list(yaml_reader.documents("---\n---\nx: 1\n---\n\n- 2\n", MOST)) == [(2, None), (3, {"x": 1}), (6, [2])]
 
 
 def test_aliases_and_merges_are_expanded() -> None:
@@ -75,12 +75,12 @@ def test_aliases_and_merges_are_expanded() -> None:
 
 def test_an_anchor_may_be_set_again() -> None:
     assert read("a: &x 1\nb: *x\nc: &x [2]\nd: *x") == [{"a": 1, "b": 1, "c": [2], "d": [2]}]
-    with pytest.raises(text.Unreadable, match="undefined alias"):
+    with pytest.raises(yaml_reader.Unreadable, match="undefined alias"):
         read("a: &x 1\n---\nb: *x")
 
 
 def test_parsing_stops_as_soon_as_the_value_limit_is_exceeded() -> None:
-    with pytest.raises(text.Unreadable, match="more than 100000 values"):
+    with pytest.raises(yaml_reader.Unreadable, match="more than 100000 values"):
         read("- x\n" * 100_001 + "*none")
 
 
@@ -117,7 +117,7 @@ def bomb(levels: int) -> str:
     ],
 )
 def test_error_names_its_line_and_quotes_nothing(yaml: str, line: int, message: str) -> None:
-    with pytest.raises(text.Unreadable, match=message) as caught:
+    with pytest.raises(yaml_reader.Unreadable, match=message) as caught:
         read(yaml)
     assert caught.value.line == line
 
@@ -134,9 +134,9 @@ def test_tojson_output_parses_as_the_same_value(value: Any) -> None:
     written = tojson(value)
     assert "\n" not in written
     assert read(f"a: {written}\nb: [{written}]") == [{"a": value, "b": [value]}]
-    assert text.document(written, MOST) == value
+    assert yaml_reader.document(written, MOST) == value
 
 
 @given(JSON | st.sampled_from(["y", "0E0", "0o7", "1_0", "~", "", "=", "<<"]))
 def test_toyaml_output_parses_as_the_same_value(value: Any) -> None:
-    assert text.document(toyaml([value, value]), MOST) == [value, value]
+    assert yaml_reader.document(toyaml([value, value]), MOST) == [value, value]
