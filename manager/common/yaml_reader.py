@@ -1,4 +1,4 @@
-"""Parses rendered YAML into documents as kubectl does, with a limit on every expansion.
+"""Parses YAML into documents as kubectl does, with a limit on every expansion.
 
 As in kubectl, plain `yes`, `on` and `y` are true, `010` is 8, `1e3` and `1.0` are integers, and dates and `1:30` are strings.
 Unlike kubectl, this parser rejects duplicate map keys and tags other than the JSON ones.
@@ -70,9 +70,34 @@ def nodes(text: str, limit: int = NODES, events: Callable[[Iterator[Any]], Itera
     return _roots(events(parse(text)), limit)
 
 
-def value_of(root: Node, most: int, scalars: Scalars | None = None, limit: int = NODES) -> Any:
-    """The JSON value of one document. Raises Unreadable."""
-    return _Reader(most, scalars or AS_KUBECTL, limit).value(root, 0)
+def value_of(root: Node, most: int, scalars: Scalars | None = None, limit: int = NODES, *, last_key_wins: bool = False) -> Any:
+    """The JSON value of one document. Raises Unreadable, also for a duplicate key unless `last_key_wins` is set."""
+    return _Reader(most, scalars or AS_KUBECTL, limit, last_key_wins).value(root, 0)
+
+
+def value_limit(text: str) -> int:
+    """How many values a document may have. A List can be large, but aliases cannot make a small file expand without limit."""
+    return max(NODES, len(text))
+
+
+def duplicate_keys(root: Node) -> Iterator[tuple[Node, Node]]:
+    """Yield each repeated key of a map as (its first node, the repetition)."""
+    return _duplicate_keys(root, set())
+
+
+def _duplicate_keys(node: Node, visited: set[int]) -> Iterator[tuple[Node, Node]]:
+    if id(node) in visited:  # an alias
+        return
+    visited.add(id(node))
+    if isinstance(node, SequenceNode):
+        for item in node.value:
+            yield from _duplicate_keys(item, visited)
+    elif isinstance(node, MappingNode):
+        keys: dict[str, Node] = {}
+        for key, value in node.value:
+            if isinstance(key, ScalarNode) and key.value != "<<" and keys.setdefault(key.value, key) is not key:
+                yield keys[key.value], key
+            yield from _duplicate_keys(value, visited)
 
 
 def _roots(events: Iterator[Any], limit: int) -> Iterator[Node]:
@@ -153,10 +178,11 @@ AS_KUBECTL = Scalars(plain=scalar, quoted=str)
 class _Reader:
     """Converts the nodes of one document to JSON values, and counts them with aliases expanded."""
 
-    def __init__(self, most: int, scalars: Scalars, limit: int) -> None:
+    def __init__(self, most: int, scalars: Scalars, limit: int, last_key_wins: bool) -> None:
         self._characters = most
         self._nodes = self._limit = limit
         self._scalars = scalars
+        self._last_key_wins = last_key_wins
 
     def value(self, node: Node, depth: int) -> Any:
         self._nodes -= 1
@@ -193,7 +219,7 @@ class _Reader:
                 merged = {**self._read_merge(item, depth), **merged}
                 continue
             name = self._key(key)
-            if name in own:
+            if name in own and not self._last_key_wins:
                 raise Unreadable(line(key), "a map has a duplicate key")
             own[name] = self.value(item, depth + 1)
         return {**merged, **own}

@@ -19,8 +19,8 @@ import orjson
 from copyhold.apis.problems import Invalid
 from copyhold.apis.reasons import Reason
 from copyhold.manager.common.decoding import decode_text, decoder_for
-from copyhold.manager.common.yaml_reader import Unreadable, documents, whole
-from copyhold.manager.dryrun.syntax_errors import diagnose, duplicate_key, value_limit
+from copyhold.manager.common.yaml_reader import Unreadable, documents, value_limit, whole
+from copyhold.manager.dryrun.syntax_errors import diagnose, duplicate_key
 
 STDIN = "-"
 LARGEST = 64 * 1024 * 1024

@@ -2,12 +2,9 @@
 
 import json
 import re
-from collections.abc import Iterator
 from contextlib import suppress
 
-from yaml.nodes import MappingNode, Node, ScalarNode, SequenceNode
-
-from copyhold.manager.common.yaml_reader import NODES, Unreadable, line, nodes
+from copyhold.manager.common.yaml_reader import Unreadable, duplicate_keys, line, nodes, value_limit
 
 _CONTROL = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x84\x86-\x9f\ufffe\uffff]")
 _CONFLICT = re.compile(r"(?m)^<{7} ")
@@ -26,11 +23,6 @@ _ON_THE_LINE = (
     (re.compile(r"\s*(- +)?[\w./-]+: +[^\s\"'{\[#][^#]*:(\s|$)"), "a value contains a colon and a space: quote it"),
     (re.compile(r"\s*(- +|[\w./-]+: +)(\*(?![\w-])|[@`%])"), "a value starts with *, @, ` or %: quote it"),
 )
-
-
-def value_limit(text: str) -> int:
-    """How many values a document may have. A List can be large, but aliases cannot make a small file expand without limit."""
-    return max(NODES, len(text))
 
 
 def diagnose(text: str, error: Unreadable) -> Unreadable:
@@ -65,27 +57,12 @@ def duplicate_key(text: str) -> Unreadable | None:
     """The error for the first key that occurs twice in one map, or None."""
     with suppress(Unreadable):  # the caller has that error already
         for root in nodes(text, value_limit(text)):
-            for first, second in _duplicates(root, set()):
+            for first, second in duplicate_keys(root):
                 fix = "separate the objects with a line `---`" if second.value in ("apiVersion", "kind") else "remove one of them"
                 return Unreadable(
                     line(second), f"duplicate key {json.dumps(second.value[:80])} (also on line {line(first)}): {fix}"
                 )
     return None
-
-
-def _duplicates(node: Node, visited: set[int]) -> Iterator[tuple[Node, Node]]:
-    if id(node) in visited:  # an alias
-        return
-    visited.add(id(node))
-    if isinstance(node, SequenceNode):
-        for item in node.value:
-            yield from _duplicates(item, visited)
-    elif isinstance(node, MappingNode):
-        keys: dict[str, Node] = {}
-        for key, value in node.value:
-            if isinstance(key, ScalarNode) and key.value != "<<" and keys.setdefault(key.value, key) is not key:
-                yield keys[key.value], key
-            yield from _duplicates(value, visited)
 
 
 def _line_at(text: str, position: int) -> int:

@@ -1053,6 +1053,14 @@ def test_server_side_apply_of_kubectl_is_accepted(api: Api, namespace: str) -> N
     assert owned_data(made, "kubectl") == {"a"}
 
 
+def test_yaml_is_read_with_the_rules_of_go(api: Api, namespace: str) -> None:
+    """Only the first document counts, and the last of two equal keys wins."""
+    body = "metadata: {name: subject}\nimmutable: y\ndata: {a: 12:30, b: =, c: x, c: 2021-01-01, 1e3: z}\n---\nkind: Other\n"
+    path = api.path("v1", "ConfigMap", namespace=namespace)
+    made = api.request("POST", path, body, content_type="application/yaml").expect(201).body
+    assert (made["immutable"], made["data"]) == (True, {"a": "12:30", "b": "=", "c": "2021-01-01", "1000": "z"})
+
+
 KUBECTL_TABLE = f"{TABLE},application/json;as=Table;v=v1beta1;g=meta.k8s.io,application/json"
 
 

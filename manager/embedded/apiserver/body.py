@@ -7,13 +7,13 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 import orjson
-import yaml
-import yaml.scanner
+from yaml.parser import ParserError
 
 from copyhold.apis.meta import Manifest, split_api_version
 from copyhold.manager.apimachinery.kinds.types import facts
 from copyhold.manager.apimachinery.meta.served import Served
 from copyhold.manager.apimachinery.meta.status import Cause, ObjectName, StatusError, bad_request, invalid, too_large, unsupported
+from copyhold.manager.common import yaml_reader
 from copyhold.manager.embedded.apiserver import protobuf
 from copyhold.manager.embedded.meta.request import JSON
 from copyhold.manager.embedded.storage.target import APPLY
@@ -153,9 +153,9 @@ def _protobuf(body: bytes, kind: str) -> Any:
 
 def _yaml(body: bytes, kind: str) -> Any:
     try:
-        return load_yaml(body)
-    except (yaml.YAMLError, UnicodeDecodeError) as error:
-        raise _unrecognized(_yaml_error_message(error), body, kind) from error
+        return _load_yaml(body)
+    except ValueError as error:
+        raise _unrecognized(str(error), body, kind) from error
 
 
 def _unrecognized(said: str, body: bytes, kind: str) -> StatusError:
@@ -185,11 +185,11 @@ def _read_apply_body(body: bytes) -> Any:
     except orjson.JSONDecodeError:
         pass  # try YAML
     try:
-        return _object(load_yaml(body))
-    except (yaml.YAMLError, UnicodeDecodeError) as error:
+        return _object(_load_yaml(body))
+    except ValueError as error:
         # The real server first converts the body to JSON for its audit log, unless the body starts like JSON.
         step = "decoding patch: error converting YAML to JSON" if body.lstrip().startswith(b"{") else "encoding patch"
-        raise bad_request(f"error {step}: {_yaml_error_message(error)}") from error
+        raise bad_request(f"error {step}: {error}") from error
 
 
 def _object(config: Any) -> Any:
@@ -199,14 +199,19 @@ def _object(config: Any) -> Any:
     raise bad_request(f"error decoding patch: error unmarshaling JSON: while decoding JSON: {said}")
 
 
-def _yaml_error_message(error: Exception) -> str:
-    """Format an error like Go's YAML library. Scanners count lines from one and parsers from zero. Line zero is omitted."""
-    mark = getattr(error, "problem_mark", None) or getattr(error, "context_mark", None)
-    if not isinstance(error, yaml.MarkedYAMLError) or mark is None:
-        return f"yaml: {' '.join(str(error).split())}"
-    line = mark.line + isinstance(error, yaml.scanner.ScannerError) if mark.line else 0
-    where = f"line {line}: " if line else ""
-    return f"yaml: {where}{error.problem}"
+def _load_yaml(body: bytes) -> Any:
+    """Parse the first YAML document, as the real server does. Raises ValueError with Go's message."""
+    try:
+        text = body.decode()
+        limit = yaml_reader.value_limit(text)
+        root = next(yaml_reader.nodes(text, limit), None)
+        return None if root is None else yaml_reader.value_of(root, LIMIT, limit=limit, last_key_wins=True)
+    except UnicodeDecodeError as error:
+        raise ValueError(f"yaml: {error}") from error
+    except yaml_reader.Unreadable as error:
+        # Go's scanner counts lines from one, and its parser from zero. Both omit the first line.
+        where = f"line {error.line - isinstance(error.__context__, ParserError)}: " if error.line > 1 else ""
+        raise ValueError(f"yaml: {where}{error.message}") from error
 
 
 def duplicates(body: bytes, value: Any) -> tuple[str, ...]:
@@ -227,25 +232,12 @@ def duplicates(body: bytes, value: Any) -> tuple[str, ...]:
 
 def _yaml_duplicates(body: bytes) -> tuple[str, ...]:
     try:
-        root = yaml.compose(body, Loader=_Loader)
-    except yaml.YAMLError, RecursionError:
-        return ()
-    found = [f'  line {line}: key "{key}" already set in map' for line, key in _duplicate_yaml_keys(root)]
+        root = next(yaml_reader.nodes(body.decode(errors="replace"), LIMIT), None)
+    except yaml_reader.Unreadable:
+        return ()  # it is JSON that is not valid YAML
+    repeated = () if root is None else yaml_reader.duplicate_keys(root)
+    found = [f'  line {yaml_reader.line(key)}: key "{key.value}" already set in map' for _, key in repeated]
     return ("\n".join(["yaml: unmarshal errors:", *found]),) if found else ()
-
-
-def _duplicate_yaml_keys(node: Any) -> Iterator[tuple[int, str]]:
-    if isinstance(node, yaml.MappingNode):
-        seen: set[str] = set()
-        for key, value in node.value:
-            if isinstance(key, yaml.ScalarNode):
-                if key.value in seen:
-                    yield key.start_mark.line + 1, key.value
-                seen.add(key.value)
-            yield from _duplicate_yaml_keys(value)
-    elif isinstance(node, yaml.SequenceNode):
-        for each in node.value:
-            yield from _duplicate_yaml_keys(each)
 
 
 class _Pairs(list[tuple[str, Any]]):
@@ -264,31 +256,6 @@ def _duplicate_paths(value: Any, path: str) -> Iterator[str]:
     elif isinstance(value, list):
         for index, each in enumerate(value):
             yield from _duplicate_paths(each, f"{path}[{index}]")
-
-
-class _Loader(getattr(yaml, "CSafeLoader", yaml.SafeLoader)):  # type: ignore[misc]
-    """A YAML loader that keeps dates as strings."""
-
-
-_Loader.yaml_implicit_resolvers = {
-    first: [(tag, pattern) for tag, pattern in resolvers if tag != "tag:yaml.org,2002:timestamp"]
-    for first, resolvers in yaml.SafeLoader.yaml_implicit_resolvers.items()
-}
-
-
-def load_yaml(body: bytes) -> Any:
-    """Parse one YAML document into JSON-compatible values. Raises YAMLError, UnicodeDecodeError."""
-    return _with_text_keys(yaml.load(body.decode(), Loader=_Loader))  # noqa: S506 - a safe loader
-
-
-def _with_text_keys(value: Any) -> Any:
-    if isinstance(value, dict):
-        return {_text(key): _with_text_keys(each) for key, each in value.items()}
-    return [_with_text_keys(each) for each in value] if isinstance(value, list) else value
-
-
-def _text(key: Any) -> str:
-    return str(key).lower() if isinstance(key, bool) else str(key)
 
 
 def check_kind(given: Any, served: Served) -> Manifest:
