@@ -4,16 +4,13 @@ The claims are those of the real server. Tokens are signed with a secret of this
 OpenID documents are published, so no other party verifies them.
 """
 
-import hashlib
-import hmac
 import uuid
-from base64 import urlsafe_b64decode, urlsafe_b64encode
-from binascii import Error
 from collections.abc import Callable, Sequence
 from datetime import datetime, timedelta
-from typing import Any
 
-import orjson
+from joserfc import jwt
+from joserfc.errors import JoseError
+from joserfc.jwk import OctKey
 
 from copyhold.apis.meta import Manifest
 from copyhold.apis.values import value_class
@@ -29,7 +26,7 @@ AUDIENCE = ISSUER
 LEEWAY = timedelta(minutes=1)
 EXTRA = "authentication.kubernetes.io/"
 PRIVATE = "kubernetes.io"
-_HEADER = {"alg": "HS256", "typ": "JWT"}
+_ALGORITHM = "HS256"
 
 
 class BadToken(Exception):
@@ -52,7 +49,7 @@ class Tokens:
     """Issues and verifies tokens. `key` is the server's 32-byte signing secret, which is stored with its data."""
 
     def __init__(self, key: bytes, objects: Objects, clock: Callable[[], datetime]) -> None:
-        self._key = key
+        self._key = OctKey.import_key(key)
         self._objects = objects
         self._clock = clock
 
@@ -76,8 +73,7 @@ class Tokens:
             "nbf": now,
             "sub": f"{ACCOUNT_PREFIX}{metadata['namespace']}:{metadata['name']}",
         }
-        signed = f"{_encode(orjson.dumps(_HEADER))}.{_encode(orjson.dumps(claims))}"
-        return f"{signed}.{self._signature(signed)}"
+        return jwt.encode({"alg": _ALGORITHM}, claims, self._key)
 
     def user(self, token: str, audiences: Sequence[str] = (AUDIENCE,)) -> tuple[User, tuple[str, ...]]:
         """Return the user of a token, and the requested audiences for which it is valid.
@@ -106,13 +102,10 @@ class Tokens:
         groups = ("system:serviceaccounts", f"system:serviceaccounts:{namespace}", AUTHENTICATED)
         return User(claims["sub"], account["uid"], groups, extra), good
 
-    def _claims(self, token: str) -> Any:
-        signed, _, signature = token.rpartition(".")
-        if not hmac.compare_digest(signature.encode(), self._signature(signed).encode()):
-            raise BadToken("invalid bearer token")
+    def _claims(self, token: str) -> Manifest:
         try:
-            return orjson.loads(_decode(signed.partition(".")[2]))
-        except (Error, orjson.JSONDecodeError) as error:  # pragma: no cover - a correctly signed token is well-formed
+            return jwt.decode(token, self._key, [_ALGORITHM]).claims
+        except (JoseError, ValueError, TypeError) as error:  # TypeError: the header has the wrong shape
             raise BadToken("invalid bearer token") from error
 
     def _check_validity_period(self, claims: Manifest) -> None:
@@ -132,14 +125,3 @@ class Tokens:
         since = live["metadata"].get("deletionTimestamp")
         if since is not None and datetime.fromisoformat(since) < self._clock() - LEEWAY:
             raise BadToken("service account token has been invalidated")
-
-    def _signature(self, signed: str) -> str:
-        return _encode(hmac.digest(self._key, signed.encode(), hashlib.sha256))
-
-
-def _encode(data: bytes) -> str:
-    return urlsafe_b64encode(data).rstrip(b"=").decode()
-
-
-def _decode(text: str) -> bytes:
-    return urlsafe_b64decode(text + "=" * (-len(text) % 4))

@@ -56,6 +56,8 @@ def test_static_token_authenticates_its_user(auth: AuthFixture) -> None:
         pytest.param([("Authorization", "Bearer")], id="no token"),
         pytest.param([("Authorization", "Bearer other")], id="another token"),
         pytest.param([("Authorization", "Bearer a.b.c")], id="a malformed JWT"),
+        pytest.param([("Authorization", "Bearer eyJhbGciOiJub25lIn0.e30.")], id="an unsigned JWT"),
+        pytest.param([("Authorization", "Bearer WyJhbGciXQ.e30.AA")], id="a JWT whose header is a list"),
         pytest.param([("Authorization", "Bearer ü")], id="a token that is not ASCII"),
     ],
 )
@@ -70,6 +72,17 @@ def test_service_account_token_authenticates(auth: AuthFixture) -> None:
     assert (user.name, user.uid) == ("system:serviceaccount:blue:robot", "uid-100")
     assert user.groups == ("system:serviceaccounts", "system:serviceaccounts:blue", AUTHENTICATED)
     assert user.extra["authentication.kubernetes.io/credential-id"][0].startswith("JTI=")
+
+
+def test_token_of_an_earlier_release_authenticates(auth: AuthFixture) -> None:
+    """With `--data`, the signing key outlives an upgrade."""
+    assert auth.knows(
+        "eyJhbGciOiJIUzI1NiIsInR5cCI6IkpXVCJ9.eyJhdWQiOlsiaHR0cHM6Ly9rdWJlcm5ldGVzLmRlZmF1bHQuc3ZjIl0sImV4cCI6MTc2NzIyOTIwMCw"
+        "iaWF0IjoxNzY3MjI1NjAwLCJpc3MiOiJodHRwczovL2t1YmVybmV0ZXMuZGVmYXVsdC5zdmMiLCJqdGkiOiIxNDYwYmFiNC1hOGRmLTRjZTYtYjNmMS0"
+        "0NTliYzAzZDAxNDAiLCJrdWJlcm5ldGVzLmlvIjp7Im5hbWVzcGFjZSI6ImJsdWUiLCJzZXJ2aWNlYWNjb3VudCI6eyJuYW1lIjoicm9ib3QiLCJ1aWQ"
+        "iOiJ1aWQtMTAwIn19LCJuYmYiOjE3NjcyMjU2MDAsInN1YiI6InN5c3RlbTpzZXJ2aWNlYWNjb3VudDpibHVlOnJvYm90In0.kUuyqskVspYUtRI5M7r"
+        "36q40C2ih3VoFi-Cpy3YlKBQ"
+    )
 
 
 def test_service_account_token_expires(auth: AuthFixture) -> None:
