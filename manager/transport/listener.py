@@ -16,9 +16,9 @@ from typing import Any, cast
 import structlog
 from aiohttp import HttpVersion11, web
 
-from copyhold.manager.transport.server import PROCEED, Answer, Received
+from copyhold.manager.transport.server import Answer, Received
 
-_SILENT = logging.Logger("aiohttp", logging.CRITICAL + 1)
+SILENT = logging.Logger("aiohttp", logging.CRITICAL + 1)
 _NO_HOST = re.compile(rb"\A\S+ \S+ HTTP/1\.1\r\n(?=(?:(?!host:)[^\r\n]+\r\n)*\r\n)", re.IGNORECASE)
 
 
@@ -31,6 +31,16 @@ def all_addresses(port: int) -> socket.socket:
             if error.errno not in (errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT):
                 raise
     return socket.create_server(("", port))
+
+
+async def read_body(request: web.BaseRequest, longest: int) -> bytes:
+    """Read a whole body. One that is too long is cut to `longest` + 1 bytes, so that the caller can detect it."""
+    if request.headers.get("Expect", "").lower() == "100-continue" and request.transport is not None:
+        request.transport.write(b"HTTP/1.1 100 Continue\r\n\r\n")
+    body = bytearray()
+    async for piece in request.content.iter_any():
+        body += piece[: longest + 1 - len(body)]
+    return bytes(body)
 
 
 class Listener(ABC):
@@ -85,7 +95,7 @@ class Connection(web.RequestHandler):
     _timer: asyncio.TimerHandle | None = None
 
     def __init__(self, listener: Listener, loop: asyncio.AbstractEventLoop) -> None:
-        super().__init__(listener.web, loop=loop, logger=_SILENT, access_log=cast(Any, None), auto_decompress=False)
+        super().__init__(listener.web, loop=loop, logger=SILENT, access_log=cast(Any, None), auto_decompress=False)
         self._listener = listener
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
@@ -118,14 +128,11 @@ class Connection(web.RequestHandler):
         task.add_done_callback(self._listener.busy.discard)
         if request.method == "CONNECT" or "upgrade" in request.headers.get("Connection", "").lower():
             return self._response(self.malformed, keep=False)
-        self._idle, body = False, bytearray()
-        if request.headers.get("Expect", "").lower() == "100-continue" and request.transport is not None:
-            request.transport.write(PROCEED)
-        async for piece in request.content.iter_any():
-            body += piece[: self._listener.max_body + 1 - len(body)]
+        self._idle = False
+        body = await read_body(request, self._listener.max_body)
         self._after(None, self.abort)
         target, keep = request.raw_path.encode(errors="surrogateescape"), self.persistent and request.keep_alive
-        answer = await self._listener.answer(Received(request.method, target, tuple(request.headers.items()), bytes(body), keep))
+        answer = await self._listener.answer(Received(request.method, target, tuple(request.headers.items()), body, keep))
         return self._response(answer, keep=keep and not self._listener.draining)
 
     def handle_error(self, request: Any, status: int = 500, exc: Any = None, message: Any = None) -> web.Response:  # noqa: ARG002

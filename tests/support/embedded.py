@@ -126,7 +126,7 @@ def _ticking(start: datetime) -> Callable[[], datetime]:
 
 
 async def _serve(folder: Path, port: int, *, durable: bool, ticking: bool, plain: bool) -> None:
-    from copyhold.manager.embedded.apiserver.http import HOST, ServerConnection
+    from copyhold.manager.embedded.apiserver.http import HOST
     from copyhold.manager.embedded.cluster import Embedded, utc_now  # only the serving process needs them
 
     stopped = asyncio.Event()
@@ -139,7 +139,7 @@ async def _serve(folder: Path, port: int, *, durable: bool, ticking: bool, plain
         ca.write_text(cluster.ca)
         access = Access(cluster.url, ca, cluster.tokens, None)
         if plain:
-            listener = await loop.create_server(lambda: ServerConnection(cluster._face), HOST, 0)
+            listener = await loop.create_server(cluster._face, HOST, 0)
             access = replace(access, plain=f"http://{HOST}:{listener.sockets[0].getsockname()[1]}")
         write_private(folder / ACCESS, access.dump())
         await stopped.wait()

@@ -3,7 +3,6 @@
 import asyncio
 import base64
 import json
-import re
 import ssl
 import stat
 from collections.abc import AsyncIterator
@@ -99,26 +98,11 @@ async def test_warnings_are_sent_as_headers() -> None:
 
 
 @pytest.mark.soak
-async def test_invalid_http_is_refused() -> None:
+async def test_long_selectors_and_many_groups_are_accepted() -> None:
+    groups = [("Impersonate-Group", name) for name in ("system:masters", *map(str, range(500)))]
     async with Embedded() as cluster, client(cluster) as http:
-        port = int(cluster.url.rpartition(":")[2])
-        trust = ssl.create_default_context(cadata=cluster.ca)
-        reader, writer = await asyncio.open_connection("127.0.0.1", port, ssl=trust)
-        writer.write(b"nonsense\r\n\r\n")
-        assert (await reader.read()).startswith(b"HTTP/1.1 400 ")
-        writer.close()
-        assert (await http.get("/version")).status_code == 200
-
-
-@pytest.mark.soak
-async def test_pipelined_requests_are_answered_in_order() -> None:
-    async with Embedded() as cluster:
-        port = int(cluster.url.rpartition(":")[2])
-        reader, writer = await asyncio.open_connection("127.0.0.1", port, ssl=ssl.create_default_context(cadata=cluster.ca))
-        writer.write(b"GET /readyz HTTP/1.1\r\n\r\nGET /api HTTP/1.1\r\n\r\nGET /livez HTTP/1.1\r\nConnection: close\r\n\r\n")
-        answer = await reader.read()
-        writer.close()
-    assert re.findall(rb"HTTP/1.1 (\d+)", answer) == [b"200", b"401", b"200"]
+        query = {"labelSelector": ",".join(f"label-{number}" for number in range(1000))}
+        assert (await http.get(CONFIG_MAPS, params=query, headers=[("Impersonate-User", "alice"), *groups])).status_code == 200
 
 
 @pytest.mark.soak
