@@ -1,9 +1,7 @@
 """Runs Go templates in the worker: parses each once, executes it for each job, and parses the output into documents."""
 
 import os
-from collections import OrderedDict
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any
 
@@ -11,7 +9,9 @@ import orjson
 
 from copyhold.apis.problems import Invalid
 from copyhold.apis.reasons import Reason
-from copyhold.manager.render import text, wire
+from copyhold.manager.common import yaml_reader
+from copyhold.manager.common.lru import LruCache
+from copyhold.manager.render import wire
 from copyhold.manager.render.gotemplate import sprig
 from copyhold.manager.render.gotemplate.bounds import ExecutionBudget
 from copyhold.manager.render.gotemplate.errors import Exceeded, TemplateError
@@ -30,14 +30,12 @@ KEPT = 256 << 10
 """The total characters of the cached templates. Their trees need about fifty times as much memory."""
 
 
-@dataclass(slots=True)
 class Parsed:
     """A cache of parsed templates. The least recently used are evicted when the total exceeds `most` characters."""
 
-    most: int = KEPT
-    _known: OrderedDict[tuple[str, str], GoTemplate] = field(default_factory=OrderedDict)
-    _size: int = 0
-    functions: Functions = field(default_factory=lambda: ALL)
+    def __init__(self, most: int = KEPT, functions: Functions = ALL) -> None:
+        self._most, self._functions = most, functions
+        self._known: LruCache[tuple[str, str], GoTemplate] = LruCache(most, size=lambda key, _: len(key[1]))
 
     def template(self, name: str, source: str) -> GoTemplate:
         """The template of this text. Raises Invalid."""
@@ -48,17 +46,11 @@ class Parsed:
 
     def parse(self, name: str, source: str) -> GoTemplate:
         """The template of this text. Raises TemplateError."""
-        known = self._known.get((name, source))
-        if known is not None:
-            self._known.move_to_end((name, source))
-            return known
-        template = parse(name, source, self.functions)
-        if len(source) <= self.most:
-            self._known[name, source] = template
-            self._size += len(source)
-        while self._size > self.most:
-            (_, oldest), _ = self._known.popitem(last=False)
-            self._size -= len(oldest)
+        template = self._known.get((name, source))
+        if template is None:
+            template = parse(name, source, self._functions)
+            if len(source) <= self._most:
+                self._known.put((name, source), template)
         return template
 
 
@@ -133,7 +125,7 @@ def read(source: str, title: str, limits: wire.WorkerLimits, lines: Sequence[int
     answers: list[Tree] = []
     size = 0
     try:
-        for position, (line, value) in enumerate(text.documents(source, limits.document + limits.inputs)):
+        for position, (line, value) in enumerate(yaml_reader.documents(source, limits.document + limits.inputs)):
             if value is None:
                 continue
             begins = lines[line - 1] if line <= len(lines) else line
@@ -142,7 +134,7 @@ def read(source: str, title: str, limits: wire.WorkerLimits, lines: Sequence[int
                 size += len(written)
                 _check_size(size, len(written), place, title, limits)
                 answers.append({"manifest": orjson.Fragment(written), "source": place, "scalars": [], "position": position})
-    except text.Unreadable as error:
+    except yaml_reader.Unreadable as error:
         raise _unreadable(error, title) from None
     except orjson.JSONEncodeError:
         raise Invalid(Reason.RENDER_FAILED, f"{title}: contains a number or a character that JSON cannot represent") from None
@@ -152,15 +144,15 @@ def read(source: str, title: str, limits: wire.WorkerLimits, lines: Sequence[int
 def check_mapping(source: str, title: str, limits: wire.WorkerLimits) -> None:
     """Raise Invalid unless the text is one YAML map or empty."""
     try:
-        value = text.document(source, limits.document)
-    except text.Unreadable as error:
+        value = yaml_reader.document(source, limits.document)
+    except yaml_reader.Unreadable as error:
         raise _unreadable(error, title) from None
     if not isinstance(value, dict | None):
         kind = "a list" if isinstance(value, list) else "a single value"
         raise Invalid(Reason.RENDER_FAILED, f"{title}: must be a YAML mapping, but is {kind}: write `name: value` pairs")
 
 
-def _unreadable(error: text.Unreadable, title: str) -> Invalid:
+def _unreadable(error: yaml_reader.Unreadable, title: str) -> Invalid:
     where = f", line {error.line} of the rendered text" if error.line else ""
     return Invalid(Reason.RENDER_FAILED, f"{title}{where}: {error.message}")
 
