@@ -16,7 +16,6 @@ from copyhold.apis.meta import Manifest, Ref
 from copyhold.apis.record import Record
 from copyhold.policy.inventory.items import status_items
 from copyhold.policy.inventory.values import REASONS
-from copyhold.policy.upgrade.library_owners import presumed_writer
 
 ITEMS, INDEX, READY = "processedItems", "targetRecords", "Ready"
 _NAMES = {ITEMS: ITEMS, INDEX: "records"}
@@ -81,8 +80,8 @@ def other_writer(stored: Manifest, type_: str) -> str | None:
     conditions = (each for each in stored.get("conditions") or () if isinstance(each, dict))
     reported = [str(each.get("type")) for each in conditions if str(each.get("reason")) in REASONS]
     writer = _writer(stored)
-    if writer is None:
-        writer = presumed_writer(type_, reported, has_condition=bool(ready_in(stored, type_)))
+    if writer is None:  # an inventory that names no writer belongs to any caller that has a condition
+        writer = type_ if ready_in(stored, type_) else next(iter(reported), None)
     return writer if writer != type_ and writer in reported else None
 
 

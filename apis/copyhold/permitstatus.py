@@ -5,7 +5,7 @@ from typing import Annotated, Any
 
 from pydantic import ConfigDict, Field
 
-from copyhold.apis.copyhold.status import AppliedPolicy, ResourceStatus, StatusAccount
+from copyhold.apis.copyhold.status import AppliedPolicy, InventoryStatus, StatusAccount
 from copyhold.apis.rule import Ruled
 
 _TIME = {"format": "date-time"}
@@ -327,7 +327,7 @@ class Transition(_Wide):
     """When the transition was reported as an Event. The hash does not cover this field."""
 
 
-class PermitStatus(ResourceStatus):
+class PermitStatus(InventoryStatus):
     """The phase of the permit, the access that it grants, and its audit trail."""
 
     # Earlier releases refuse unknown fields at this level, so add new ones to a nested model.

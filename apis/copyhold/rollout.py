@@ -4,12 +4,13 @@ import re
 from enum import StrEnum
 from typing import Annotated, Any, ClassVar
 
-from pydantic import BeforeValidator, Field, Strict, WithJsonSchema
+from pydantic import BeforeValidator, ConfigDict, Field, Strict, WithJsonSchema
 
 from copyhold.apis.copyhold.duration import GoDuration, seconds
 from copyhold.apis.copyhold.labels import LabelSelector, to_selector
 from copyhold.apis.copyhold.policy import UNSTORED_DEFAULT
 from copyhold.apis.intent import Pace, Rollout, Stage
+from copyhold.apis.meta import Manifest
 from copyhold.apis.patterns import DNS_LABEL
 from copyhold.apis.rule import Rule, Ruled
 
@@ -24,6 +25,7 @@ def _batch_size(value: Any) -> Any:
 
 
 _Time = Annotated[str, Field(json_schema_extra={"format": "date-time"})]
+_OPAQUE = {"type": "object", "x-kubernetes-preserve-unknown-fields": True, "x-kubernetes-map-type": "atomic"}
 _BatchSize = Annotated[int | str, BeforeValidator(_batch_size), WithJsonSchema({"x-kubernetes-int-or-string": True})]
 # In a list, the CEL rule for the size would exceed the API server's cost budget.
 _StageSize = Annotated[_BatchSize, WithJsonSchema({"x-kubernetes-int-or-string": True, "minimum": 1, "pattern": _PERCENTAGE})]
@@ -105,32 +107,6 @@ class RolloutSpec(Ruled):
         return Rollout(to_selector(self.canary), self.batch_size, *times, self.max_failures, stages, self.revert)
 
 
-class UnhealthyUnits(Ruled):
-    """Namespaces that have received the change, and have not proved to be healthy."""
-
-    since: _Time
-    """When the namespaces entered this state."""
-    units: tuple[str, ...] = ()
-    """The names of the namespaces."""
-
-
-class HaltStatus(Ruled):
-    """What has failed. Copyhold compares each later change with it, to tell a fix from an unrelated change."""
-
-    lasting: bool | None = None
-    """True if the halt outlasts a recovery, because namespaces were waiting when it began."""
-    targets: tuple[str, ...] = ()
-    """The kinds and names of the targets whose change has failed."""
-    others: tuple[str, ...] = ()
-    """The kinds and names of the other targets whose change waits."""
-    failed: tuple[str, ...] = ()
-    """Digests of the failed change."""
-    related: tuple[str, ...] = ()
-    """Digests of the targets that changed together with it, and of the failed targets."""
-    groups: tuple[str, ...] = ()
-    """Digests of the groups that render the failed change."""
-
-
 class RolloutHistoryEntry(Ruled):
     """One change that was rolled out."""
 
@@ -156,6 +132,8 @@ class RolloutHistoryEntry(Ruled):
 
 class RolloutStatus(Ruled):
     """The progress of the latest rollout."""
+
+    model_config = ConfigDict(extra="allow")  # up to format 7, the fields of `internal` were here
 
     phase: str | None = None
     """`Progressing`, `Halted` or `Complete`."""
@@ -192,56 +170,10 @@ class RolloutStatus(Ruled):
     """The namespaces in which the change has failed."""
     accepted: tuple[str, ...] = ()
     """The failed namespaces that do not count against `maxFailures`, because the rollout was resumed."""
-    forbidden: tuple[str, ...] = ()
-    """The failed namespaces that only lack a permission. They stop counting as failures when it is granted."""
-    recovering: tuple[str, ...] = ()
-    """The namespaces with an unchanged target that was Unhealthy before the rollout. It may recover until the `timeout`."""
-    unhealthy: tuple[UnhealthyUnits, ...] = ()
-    """The namespaces that have received the change, and may still become healthy. `timeout` counts from `since`."""
-    unstable: tuple[UnhealthyUnits, ...] = ()
-    """The namespaces that were unhealthy in their wave, and have not been healthy for an `interval` since."""
-    recovered: tuple[UnhealthyUnits, ...] = ()
-    """The `unstable` namespaces that are healthy now."""
-    first: tuple[str, ...] = ()
-    """The waiting namespaces that are the first wave of their stage, such as those that failed before a fix."""
-    overdue: tuple[str, ...] = ()
-    """The namespaces that were still waiting when a newer change arrived. They precede the others of their stage."""
-    reverting: tuple[str, ...] = ()
-    """The waiting namespaces that skip waves and promotions, because of `revert: Immediate`."""
-    joined: tuple[str, ...] = ()
-    """The waiting namespaces that joined during a halt, and have not received the failed targets."""
-    restarts: int | None = None
-    """How often a source has changed since one of the `overdue` namespaces was updated."""
-    superseded: bool | None = None
-    """True while a newer version of a source waits, so that the `overdue` namespaces are updated first."""
-    unstarted: bool | None = None
-    """True if no wave has started since the latest change."""
-    halt: HaltStatus | None = None
-    """What has failed, while the rollout is halted."""
     applied_at: _Time | None = None
     """When the current wave was applied."""
     healthy_since: _Time | None = None
     """When the current wave became healthy. `interval` counts from this time."""
-    revision: str | None = None
-    """A digest of the generation and the shared sources that are rolled out."""
-    rendered: str | None = None
-    """The `revision` that last changed what is rolled out. A promotion is valid only for it."""
-    declared: str | None = None
-    """A digest of the scope, the ServiceAccount and the groups that follow the waves."""
-    changing: tuple[str, ...] = ()
-    """A digest of each group that the rollout changes, with its shared sources."""
-    settled: tuple[str, ...] = ()
-    """A digest of each other group that follows the waves. Its targets do not wait."""
-    sources: tuple[str, ...] = ()
-    """Digests of up to 50 shared sources, to find the cause of the next change."""
-    rosters: tuple[str, ...] = ()
-    """For each namespace in which the rollout removes a target: a digest of its previous targets, to recognize a revert."""
-    excused: tuple[str, ...] = ()
-    """Digests of up to 2,000 items, targets and groups that halt nothing: they failed before, or an item was edited."""
-    item_sources: tuple[str, ...] = ()
-    """Digests of up to 2,000 sources that the items of several namespaces read."""
-    item_revisions: tuple[str, ...] = ()
-    """For each group that reads those sources: a digest that changes only with their content."""
     history: tuple[RolloutHistoryEntry, ...] = ()
     """The last five changes. The newest is last."""
     resumed: str | None = None
@@ -250,3 +182,5 @@ class RolloutStatus(Ruled):
     """The value of the annotation `copyhold.dev/promote-rollout` that has been handled."""
     promoted_stages: tuple[str, ...] = ()
     """The stages with `promotion: Manual` that may start. `*` stands for a full promotion."""
+    internal: Annotated[Manifest, WithJsonSchema(_OPAQUE)] | None = None
+    """Copyhold's bookkeeping. Its format may change with each release."""

@@ -246,26 +246,53 @@ class Status(Ruled):
     """The number of targets."""
 
 
-class ResourceStatus(Status):
+class InventoryStatus(Status):
     """The observed state of this object and its targets."""
 
-    summary: str | None = None
-    """The message of the Ready condition, shortened for `kubectl get`. A cordoned parent may show its drift instead."""
-    failures: tuple[Failure, ...] | None = None
-    """The first causes in the messages of the conditions `Ready` and `PruneBlocked`, in parts. Permits do not have it."""
     service_account: StatusAccount | None = None
     """The ServiceAccount that Copyhold impersonates for this object."""
     processed_items: tuple[ProcessedItem, ...] = ()
     """The inventory of targets. If it is too large, this lists up to 50 failed targets, and `records` locates the rest."""
     records: Records | None = None
     """Where the inventory is stored when there are too many targets for the status."""
+
+
+class KeptBehaviour(Ruled):
+    """A behaviour that the object has kept since an upgrade."""
+
+    behaviour: str
+    """The name of the behaviour, which the upgrade guide explains."""
+    generation: int
+    """The behaviour ends when `metadata.generation` differs from this."""
+    template_generation: int | None = None
+    """The behaviour also ends when the generation of the instance's Template differs from this."""
+
+
+class Versioned(Ruled):
+    """A status with a format number. Unknown fields are preserved, so that Copyhold can convert an older format."""
+
+    model_config = ConfigDict(extra="allow")
+
+    format: int | None = None
+    """The version of the format of this status."""
+    waits_for_edit: tuple[KeptBehaviour, ...] | None = None
+    """The behaviours that the object has kept since an upgrade. Each one ends with the next edit of `spec`, or earlier."""
+
+
+class ResourceStatus(Versioned, InventoryStatus):
+    """The observed state of this object and its targets."""
+
+    summary: str | None = None
+    """The message of the Ready condition, shortened for `kubectl get`. A cordoned parent may show its drift instead."""
+    failures: tuple[Failure, ...] | None = None
+    """The first causes in the messages of the conditions `Ready` and `PruneBlocked`, in parts."""
     pruned: tuple[PrunedCount, ...] = ()
     """The removals of the last hour. They count against the delete budget, which blocks unexpectedly large removals."""
     expired_confirmation: str | None = None
     """The value of the annotation `copyhold.dev/confirm-prune` that has been used. It cannot confirm further removals."""
     last_handled_reconcile_at: str | None = None
     """The value of the annotation `copyhold.dev/reconcile-requested-at` for which a reconcile is complete, or the digest of a
-    value with over 128 characters. Empty before the first request. Permits do not have it."""
+    value with over 128 characters. Empty before the first request."""
     applied_spec: str | None = None
     """A digest of the spec, if it has been Ready or has had `ItemsNotReady=True`.
     A cordoned resource is Ready only with this spec."""
@@ -273,10 +300,6 @@ class ResourceStatus(Status):
     """A digest of the groups with `deletion: Orphan`, once the inventory has that policy for all their targets."""
     orphans: tuple[str, ...] | None = None
     """Digests of the last 1000 objects that this resource has created and orphaned. It takes an unchanged one back."""
-    stalled_at_upgrade: bool | None = None
-    """Whether the resource was not Ready at the upgrade from release 0.4.0 or earlier, or waited for a dependency at the upgrade
-    to 0.7.0. Until it is Ready or edited, it replaces no binding whose `roleRef` has changed, and waits for every failure of its
-    dependencies."""
     heirs: tuple[str, ...] | None = None
     """The UIDs of the other resources that are expected to take over targets with the reason `HandoverPending`."""
     render_failures: tuple[RenderFailure, ...] | None = None

@@ -3,7 +3,6 @@
 from dataclasses import replace
 
 from copyhold.apis.intent import Family, Intent, Scope, ScopeKind
-from copyhold.apis.kind_definition import UNOBSERVED
 from copyhold.apis.meta import Manifest
 from copyhold.apis.optional_kinds import V1_CLUSTER_INSTANCE
 from copyhold.apis.selector import Requirement, Selector
@@ -12,13 +11,11 @@ from copyhold.apis.stakater.instance import InstanceSpec
 from copyhold.apis.stakater.labels import LabelSelector
 from copyhold.apis.stakater.published import Published
 from copyhold.apis.stakater.status import ClusterInstanceStatus
+from copyhold.apis.status_format import OldBehaviour, keeps
 
 _ANY = "kubernetes.io/metadata.name"
 NOTHING = Selector((Requirement(_ANY, "Exists"), Requirement(_ANY, "DoesNotExist")))
 """Matches no namespace. As elsewhere in Kubernetes, a missing selector selects nothing."""
-
-ADDS_SYSTEM_NAMESPACES = "addsSystemNamespaces"
-"""The status field that stores `Intent.adds_system_namespaces` for the observed generation."""
 
 
 class ClusterTemplateInstanceSpec(InstanceSpec):
@@ -47,15 +44,8 @@ class ClusterTemplateInstance(Published):
         return replace(
             self.spec.lowered(title, group, family, self.spec.template or "", scope),
             listed_namespaces=frozenset((manifest.get("status") or {}).get("deployedNamespaces") or ()),
-            adds_system_namespaces=selected.is_positive and _may_add_system_namespaces(manifest),
+            adds_system_namespaces=selected.is_positive and not keeps(manifest, OldBehaviour.SKIPS_SELECTED_SYSTEM_NAMESPACES),
         )
-
-
-def _may_add_system_namespaces(manifest: Manifest) -> bool:
-    """It is decided once for each generation, so that only an edit can widen the scope."""
-    status = manifest.get("status") or {}
-    is_decided = status.get("observedGeneration", UNOBSERVED) == manifest["metadata"].get("generation")
-    return not is_decided or bool(status.get(ADDS_SYSTEM_NAMESPACES))
 
 
 def lower(instance: ClusterTemplateInstance, manifest: Manifest) -> Intent:

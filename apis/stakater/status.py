@@ -4,7 +4,7 @@ from typing import Annotated
 
 from pydantic import Field
 
-from copyhold.apis.copyhold.status import Conditions, Records
+from copyhold.apis.copyhold.status import Conditions, Records, Versioned
 from copyhold.apis.stakater.published import Published, Time
 
 
@@ -17,15 +17,11 @@ class MappingStatus(Published):
     """Why the copy failed."""
 
 
-class Remembered(Published):
+class Remembered(Versioned):
     """The status fields that Copyhold adds to those of Template Operator."""
 
     observed_generation: int | None = None
     """The `metadata.generation` that this status is based on."""
-    kept_for: str | None = None
-    """The generations of the Template and the instance for which Copyhold keeps what an earlier release applied."""
-    offline_for: str | None = None
-    """The generations of the Template and the instance for which a chart is rendered without the cluster, as before 0.4.0."""
     rendering_stored: bool | None = None
     """Whether Copyhold has stored a rendering of this instance, to keep its generated values."""
     references_checked: bool | None = None
@@ -93,5 +89,3 @@ class ClusterInstanceStatus(Remembered):
     """A digest of the copied Secrets and ConfigMaps."""
     namespace_count: int | None = None
     """The number of namespaces that match the selector."""
-    adds_system_namespaces: bool | None = None
-    """Whether the instance also serves the matching `kube-*` namespaces that `deployedNamespaces` does not list yet."""

@@ -5,7 +5,7 @@ from typing import Annotated
 
 from pydantic import Field
 
-from copyhold.apis.copyhold.status import Conditions, Records
+from copyhold.apis.copyhold.status import Conditions, Records, Versioned
 from copyhold.apis.stakater.published import Published, Time
 from copyhold.apis.stakater.v2source import ValueFrom
 
@@ -67,15 +67,11 @@ class ResolvedTemplate(Published):
     """The generation of the Template."""
 
 
-class InstanceStatus(Published):
+class InstanceStatus(Versioned):
     """The observed state of the instance."""
 
     observed_generation: int | None = None
     """The `metadata.generation` that was last reconciled."""
-    kept_for: str | None = None
-    """The generations of the Template and the instance for which Copyhold keeps what an earlier release applied."""
-    offline_for: str | None = None
-    """The generations of the Template and the instance for which a chart is rendered without the cluster, as before 0.4.0."""
     rendering_stored: bool | None = None
     """Whether Copyhold has stored a rendering of this instance, to keep its generated values."""
     heirs: tuple[str, ...] | None = None

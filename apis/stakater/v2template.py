@@ -5,7 +5,7 @@ from typing import Annotated, ClassVar
 
 from pydantic import Field
 
-from copyhold.apis.copyhold.status import Conditions
+from copyhold.apis.copyhold.status import Conditions, Versioned
 from copyhold.apis.optional_kinds import V2_TEMPLATE
 from copyhold.apis.rule import Rule
 from copyhold.apis.stakater.labels import LabelSelector
@@ -197,7 +197,7 @@ class TemplateSpec(Published):
         return Mode.OFF if self.sync is None else self.sync.mode
 
 
-class TemplateStatus(Published):
+class TemplateStatus(Versioned):
     """The observed state of the Template."""
 
     observed_generation: int | None = None

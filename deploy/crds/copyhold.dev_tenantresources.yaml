@@ -1060,32 +1060,6 @@ spec:
                 description: The number of targets.
                 type: integer
                 format: int64
-              summary:
-                description: The message of the Ready condition, shortened for `kubectl get`. A cordoned parent may show its
-                  drift instead.
-                type: string
-              failures:
-                description: The first causes in the messages of the conditions `Ready` and `PruneBlocked`, in parts. Permits
-                  do not have it.
-                type: array
-                items:
-                  description: One failure, or one wait for a confirmation.
-                  type: object
-                  required:
-                  - what
-                  properties:
-                    what:
-                      description: What has failed.
-                      type: string
-                    reason:
-                      description: The reason of the target or the problem.
-                      type: string
-                    cause:
-                      description: Why it has failed. If several targets have the same cause, the text is that of the first.
-                      type: string
-                    remedy:
-                      description: What to do. It is absent if Copyhold has no advice, or if `cause` contains it.
-                      type: string
               serviceAccount:
                 description: The ServiceAccount that Copyhold impersonates for this object.
                 type: object
@@ -1321,6 +1295,57 @@ spec:
                           description: The number of targets in the TargetRecord.
                           type: integer
                           format: int64
+              format:
+                description: The version of the format of this status.
+                type: integer
+                format: int64
+              waitsForEdit:
+                description: The behaviours that the object has kept since an upgrade. Each one ends with the next edit of
+                  `spec`, or earlier.
+                type: array
+                items:
+                  description: A behaviour that the object has kept since an upgrade.
+                  type: object
+                  required:
+                  - behaviour
+                  - generation
+                  properties:
+                    behaviour:
+                      description: The name of the behaviour, which the upgrade guide explains.
+                      type: string
+                    generation:
+                      description: The behaviour ends when `metadata.generation` differs from this.
+                      type: integer
+                      format: int64
+                    templateGeneration:
+                      description: The behaviour also ends when the generation of the instance's Template differs from this.
+                      type: integer
+                      format: int64
+              summary:
+                description: The message of the Ready condition, shortened for `kubectl get`. A cordoned parent may show its
+                  drift instead.
+                type: string
+              failures:
+                description: The first causes in the messages of the conditions `Ready` and `PruneBlocked`, in parts.
+                type: array
+                items:
+                  description: One failure, or one wait for a confirmation.
+                  type: object
+                  required:
+                  - what
+                  properties:
+                    what:
+                      description: What has failed.
+                      type: string
+                    reason:
+                      description: The reason of the target or the problem.
+                      type: string
+                    cause:
+                      description: Why it has failed. If several targets have the same cause, the text is that of the first.
+                      type: string
+                    remedy:
+                      description: What to do. It is absent if Copyhold has no advice, or if `cause` contains it.
+                      type: string
               pruned:
                 description: The removals of the last hour. They count against the delete budget, which blocks unexpectedly
                   large removals.
@@ -1351,7 +1376,7 @@ spec:
                 type: string
               lastHandledReconcileAt:
                 description: The value of the annotation `copyhold.dev/reconcile-requested-at` for which a reconcile is complete,
-                  or the digest of a value with over 128 characters. Empty before the first request. Permits do not have it.
+                  or the digest of a value with over 128 characters. Empty before the first request.
                 type: string
               appliedSpec:
                 description: A digest of the spec, if it has been Ready or has had `ItemsNotReady=True`. A cordoned resource
@@ -1367,11 +1392,6 @@ spec:
                 type: array
                 items:
                   type: string
-              stalledAtUpgrade:
-                description: Whether the resource was not Ready at the upgrade from release 0.4.0 or earlier, or waited for
-                  a dependency at the upgrade to 0.7.0. Until it is Ready or edited, it replaces no binding whose `roleRef`
-                  has changed, and waits for every failure of its dependencies.
-                type: boolean
               heirs:
                 description: The UIDs of the other resources that are expected to take over targets with the reason `HandoverPending`.
                 type: array
@@ -1406,6 +1426,7 @@ spec:
                 description: The progress of the latest rollout, if `spec.rollout` is set. With scope `Tenant`, it counts
                   and lists Tenants.
                 type: object
+                x-kubernetes-preserve-unknown-fields: true
                 properties:
                   phase:
                     description: '`Progressing`, `Halted` or `Complete`.'
@@ -1477,139 +1498,6 @@ spec:
                     type: array
                     items:
                       type: string
-                  forbidden:
-                    description: The failed namespaces that only lack a permission. They stop counting as failures when it
-                      is granted.
-                    type: array
-                    items:
-                      type: string
-                  recovering:
-                    description: The namespaces with an unchanged target that was Unhealthy before the rollout. It may recover
-                      until the `timeout`.
-                    type: array
-                    items:
-                      type: string
-                  unhealthy:
-                    description: The namespaces that have received the change, and may still become healthy. `timeout` counts
-                      from `since`.
-                    type: array
-                    items:
-                      description: Namespaces that have received the change, and have not proved to be healthy.
-                      type: object
-                      required:
-                      - since
-                      properties:
-                        since:
-                          description: When the namespaces entered this state.
-                          type: string
-                          format: date-time
-                        units:
-                          description: The names of the namespaces.
-                          type: array
-                          items:
-                            type: string
-                  unstable:
-                    description: The namespaces that were unhealthy in their wave, and have not been healthy for an `interval`
-                      since.
-                    type: array
-                    items:
-                      description: Namespaces that have received the change, and have not proved to be healthy.
-                      type: object
-                      required:
-                      - since
-                      properties:
-                        since:
-                          description: When the namespaces entered this state.
-                          type: string
-                          format: date-time
-                        units:
-                          description: The names of the namespaces.
-                          type: array
-                          items:
-                            type: string
-                  recovered:
-                    description: The `unstable` namespaces that are healthy now.
-                    type: array
-                    items:
-                      description: Namespaces that have received the change, and have not proved to be healthy.
-                      type: object
-                      required:
-                      - since
-                      properties:
-                        since:
-                          description: When the namespaces entered this state.
-                          type: string
-                          format: date-time
-                        units:
-                          description: The names of the namespaces.
-                          type: array
-                          items:
-                            type: string
-                  first:
-                    description: The waiting namespaces that are the first wave of their stage, such as those that failed
-                      before a fix.
-                    type: array
-                    items:
-                      type: string
-                  overdue:
-                    description: The namespaces that were still waiting when a newer change arrived. They precede the others
-                      of their stage.
-                    type: array
-                    items:
-                      type: string
-                  reverting:
-                    description: 'The waiting namespaces that skip waves and promotions, because of `revert: Immediate`.'
-                    type: array
-                    items:
-                      type: string
-                  joined:
-                    description: The waiting namespaces that joined during a halt, and have not received the failed targets.
-                    type: array
-                    items:
-                      type: string
-                  restarts:
-                    description: How often a source has changed since one of the `overdue` namespaces was updated.
-                    type: integer
-                    format: int64
-                  superseded:
-                    description: True while a newer version of a source waits, so that the `overdue` namespaces are updated
-                      first.
-                    type: boolean
-                  unstarted:
-                    description: True if no wave has started since the latest change.
-                    type: boolean
-                  halt:
-                    description: What has failed, while the rollout is halted.
-                    type: object
-                    properties:
-                      lasting:
-                        description: True if the halt outlasts a recovery, because namespaces were waiting when it began.
-                        type: boolean
-                      targets:
-                        description: The kinds and names of the targets whose change has failed.
-                        type: array
-                        items:
-                          type: string
-                      others:
-                        description: The kinds and names of the other targets whose change waits.
-                        type: array
-                        items:
-                          type: string
-                      failed:
-                        description: Digests of the failed change.
-                        type: array
-                        items:
-                          type: string
-                      related:
-                        description: Digests of the targets that changed together with it, and of the failed targets.
-                        type: array
-                        items:
-                          type: string
-                      groups:
-                        description: Digests of the groups that render the failed change.
-                        type: array
-                        items:
-                          type: string
                   appliedAt:
                     description: When the current wave was applied.
                     type: string
@@ -1618,52 +1506,6 @@ spec:
                     description: When the current wave became healthy. `interval` counts from this time.
                     type: string
                     format: date-time
-                  revision:
-                    description: A digest of the generation and the shared sources that are rolled out.
-                    type: string
-                  rendered:
-                    description: The `revision` that last changed what is rolled out. A promotion is valid only for it.
-                    type: string
-                  declared:
-                    description: A digest of the scope, the ServiceAccount and the groups that follow the waves.
-                    type: string
-                  changing:
-                    description: A digest of each group that the rollout changes, with its shared sources.
-                    type: array
-                    items:
-                      type: string
-                  settled:
-                    description: A digest of each other group that follows the waves. Its targets do not wait.
-                    type: array
-                    items:
-                      type: string
-                  sources:
-                    description: Digests of up to 50 shared sources, to find the cause of the next change.
-                    type: array
-                    items:
-                      type: string
-                  rosters:
-                    description: 'For each namespace in which the rollout removes a target: a digest of its previous targets,
-                      to recognize a revert.'
-                    type: array
-                    items:
-                      type: string
-                  excused:
-                    description: 'Digests of up to 2,000 items, targets and groups that halt nothing: they failed before,
-                      or an item was edited.'
-                    type: array
-                    items:
-                      type: string
-                  itemSources:
-                    description: Digests of up to 2,000 sources that the items of several namespaces read.
-                    type: array
-                    items:
-                      type: string
-                  itemRevisions:
-                    description: 'For each group that reads those sources: a digest that changes only with their content.'
-                    type: array
-                    items:
-                      type: string
                   history:
                     description: The last five changes. The newest is last.
                     type: array
@@ -1716,6 +1558,11 @@ spec:
                     type: array
                     items:
                       type: string
+                  internal:
+                    description: Copyhold's bookkeeping. Its format may change with each release.
+                    type: object
+                    x-kubernetes-map-type: atomic
+                    x-kubernetes-preserve-unknown-fields: true
             default:
               observedGeneration: -1
     subresources:

@@ -8,13 +8,13 @@ from copyhold.apis.intent import Group, Intent, Scope, ScopeKind
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Key, Manifest, Ref, text_at
 from copyhold.apis.problems import Invalid
+from copyhold.apis.status_format import OldBehaviour, keeps
 from copyhold.policy.indexes import Index, Label, label_terms, selector_terms, tracked
 from copyhold.policy.inventory.layout import is_of_predecessor
 from copyhold.policy.plan.dependencies import is_applied, satisfies_applied_dependents, satisfies_dependents
 from copyhold.policy.rbac.prune_roles import is_prune_role
 from copyhold.policy.tenancy import WITH_TENANTS, Tenancy, TenantSource, labels_of
 from copyhold.policy.tenancy_index import TenancyIndex, tenant_selector
-from copyhold.policy.upgrade.parents import stalled_at_upgrade
 
 
 @dataclass(slots=True)
@@ -199,7 +199,7 @@ class Cache:
         waiting = [parent.name, *(own.depends_on if own else ())]
         key = parent.ref.key
         satisfies = satisfies_applied_dependents if is_applied(parent) else satisfies_dependents
-        if stalled_at_upgrade(parent):
+        if keeps(parent.object, OldBehaviour.STRICT_WAITS):
             satisfies = is_ready
 
         while waiting:

@@ -6,6 +6,7 @@ from copyhold.manager.kube.errors import RequestInfo, event_problem, unexpected
 from copyhold.manager.kube.interfaces import Event, Resource
 from copyhold.manager.transport.endpoint import Response
 from copyhold.policy.kube.deep_json import decode_json, limit_depth
+from copyhold.policy.upgrade.migrate import migrate
 
 
 def parse_object(request: RequestInfo, response: Response) -> Manifest:
@@ -24,10 +25,13 @@ def parse_object(request: RequestInfo, response: Response) -> Manifest:
 
 
 def with_kind(resource: Resource, manifest: Manifest) -> Manifest:
-    """Set `apiVersion` and `kind`, which the server may omit, and limit the depth. This modifies `manifest`."""
+    """Set `apiVersion` and `kind`, which the server may omit, limit the depth, and convert an old status.
+
+    This modifies `manifest`.
+    """
     manifest["apiVersion"] = resource.api_version
     manifest["kind"] = resource.kind
-    return limit_depth(manifest)
+    return migrate(resource.group, limit_depth(manifest))
 
 
 def parse_event(request: RequestInfo, resource: Resource, line: bytes) -> Event:

@@ -22,7 +22,7 @@ from copyhold.manager.stakater.v2 import reconciler as v2
 from copyhold.manager.stakater.v2.templates import V2TemplateLoop
 from copyhold.policy.inventory.layout import is_of_predecessor
 from copyhold.policy.ssa.entries import pinned
-from copyhold.policy.upgrade.renderings import STORED
+from copyhold.policy.stakater.generated.status import STORED
 
 log = structlog.get_logger("copyhold")
 

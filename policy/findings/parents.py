@@ -7,6 +7,7 @@ from datetime import datetime, timedelta
 from copyhold.apis.kind import Parent
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
+from copyhold.apis.status_format import OldBehaviour, keeps
 from copyhold.policy.findings.finding import (
     GRACE,
     Action,
@@ -28,7 +29,6 @@ from copyhold.policy.plan.messages.failures import some
 from copyhold.policy.plan.messages.parts import NEED_CONFIRMATION, failures_in
 from copyhold.policy.removal.confirmations import confirm_command
 from copyhold.policy.rollout.progress import Phase, Progress
-from copyhold.policy.upgrade.parents import stalled_at_upgrade
 
 SLOW = timedelta(minutes=15)
 """Work that lasts longer is a failure, as in the alert CopyholdParentNotReady."""
@@ -178,5 +178,9 @@ def _unready(parent: Parent, targets: ListedTargets, now: datetime, *, awaits_us
     units = [unit for unit, standing in unit_standings(parent.status).items() if standing.state is State.FAILED]
     if is_blocked or failed or units or not awaits_user:
         finding = of_condition(parent, ready, Urgency.FAILED, command, targets.places(() if is_blocked else failed, units))
-        remedy = _WAITS_SINCE_UPGRADE if reason == Reason.DEPENDENCY_NOT_READY and stalled_at_upgrade(parent) else ""
+        remedy = (
+            _WAITS_SINCE_UPGRADE
+            if reason == Reason.DEPENDENCY_NOT_READY and keeps(parent.object, OldBehaviour.STRICT_WAITS)
+            else ""
+        )
         yield replace(finding, failures=failures_in(parent.status), remedy=remedy)

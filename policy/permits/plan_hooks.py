@@ -10,7 +10,6 @@ from copyhold.policy.plan.ownership.peers import Proof
 from copyhold.policy.plan.ownership.provenance import is_managed, without_unproven
 from copyhold.policy.plan.rules import delete
 from copyhold.policy.ssa.ownership import Live
-from copyhold.policy.upgrade.permits import is_interrupted_without_origin
 
 _OF_RIVAL = (
     "has created the object, and shares it only with its follow-ups, or, unless it is data,"
@@ -24,7 +23,7 @@ class PermitHooks(PlanHooks):
 
     def without_unproven(self, live: Live, key: Key, record: Record | None, parent: Parent) -> Live:
         """A pending record may replace a missing origin."""
-        if is_interrupted_without_origin(record, parent.uid, live.earlier_permits):
+        if record is not None and record.pending and parent.uid in live.earlier_permits:
             return live
         return without_unproven(live, key, record, parent)
 

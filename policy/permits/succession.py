@@ -12,7 +12,6 @@ from copyhold.policy.kube.timestamps import later, parse_time
 from copyhold.policy.permits.phases.schedule import Action, due, time_limit
 from copyhold.policy.permits.revocation.fail_safe import without_timer_references
 from copyhold.policy.ssa.payload import Desired
-from copyhold.policy.upgrade.follow_ups import are_linked_by_name
 
 
 def grants_access(permit: Parent, now: datetime) -> bool:
@@ -70,7 +69,16 @@ def in_one_chain(permit: Parent, other: Parent) -> bool:
     """Whether two permits are a permit and its follow-up, or follow-ups of the same first permit."""
     if permit.namespace != other.namespace:
         return False
-    return first_uid(permit) == first_uid(other) or are_linked_by_name(permit, other)
+    return first_uid(permit) == first_uid(other) or _follows(permit, other) or _follows(other, permit)
+
+
+def _follows(permit: Parent, other: Parent) -> bool:
+    """If its `firstUid` is unknown, a follow-up names the extended permit, and starts at the end of that permit."""
+    name, start = (text_at(permit.status, "request", field) for field in ("extends", "startTime"))
+    if not name or text_at(permit.status, "request", "firstUid"):
+        return False
+    is_sibling = (name, start) == tuple(text_at(other.status, "request", field) for field in ("extends", "startTime"))
+    return is_sibling or (name, start) == (other.name, text_at(other.status, "active", "until"))
 
 
 def extended_owner(permit: Parent, managers: Iterable[str], parent_of: Callable[[str], Parent | None]) -> Parent | None:

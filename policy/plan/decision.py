@@ -52,7 +52,7 @@ class Owner:
     native: bool = True  # its kind is not one of Template Operator
     blocks_namespace: bool = False  # the parent and its namespace are being deleted, so it must not wait for anything
     local: bool = False  # `Parent.is_local`
-    stalled_at_upgrade: bool = False  # `upgrade.stalled_at_upgrade`
+    stalled_at_upgrade: bool = False  # `OldBehaviour.STRICT_WAITS`
     argument: str = field(default="", compare=False)  # `Parent.argument`, for messages
     literal_roles: frozenset[str] = field(default=frozenset(), compare=False)  # `bindings.literal_roles`, for messages
     traits: Traits = field(init=False, compare=False, repr=False)

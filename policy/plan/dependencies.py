@@ -10,9 +10,9 @@ from copyhold.apis.parts import is_part, is_shared_with_spec, split_part
 from copyhold.apis.problems import Blocked, Invalid
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED, Record
+from copyhold.policy.kube.conditions import ready_of
 from copyhold.policy.record_index import RecordIndex
 from copyhold.policy.ssa.payload import digest_of
-from copyhold.policy.upgrade.parents import applied_spec
 
 Tolerated = frozenset[Key | str]
 """Failed targets, and units that cannot be rendered, for which the dependent parents did not wait."""
@@ -22,9 +22,14 @@ _CENTRAL_UNITS = frozenset({SHARED, ""})
 
 
 def is_applied(parent: Parent) -> bool:
-    """Whether the parent has been Ready with its present spec, apart from some units or items."""
-    digest = spec_digest(parent)
-    return applied_spec(parent, digest) == digest
+    """Whether the parent has been Ready with its present spec, apart from some units or items.
+
+    Not every status has `appliedSpec`, such as that of an instance.
+    """
+    status = parent.status
+    if "appliedSpec" in status:
+        return bool(status["appliedSpec"] == spec_digest(parent))
+    return ready_of(status).get("status") == "True" and status.get("observedGeneration") == parent.generation
 
 
 def spec_digest(parent: Parent) -> str:

@@ -2,11 +2,12 @@
 
 from dataclasses import asdict
 
-from copyhold.apis.intent import Group, GroupRef, Intent, Pace
+from copyhold.apis.intent import Group, GroupRef, Intent, Pace, Query
 from copyhold.apis.meta import text_at
 from copyhold.apis.record import Record
 from copyhold.policy.ssa.payload import digest_of
-from copyhold.policy.upgrade.digests import digest_input
+
+_COUNTED_IF_SET = frozenset({"for_each", "where", "status", "rename_keys"})
 
 
 def group_refs(intent: Intent) -> list[GroupRef]:
@@ -35,6 +36,13 @@ def _path(group: Group, position: int) -> str:
 
 def _id(group: Group, position: int) -> str:
     return group.name if _is_named(group, position) else content_digest(group)
+
+
+def digest_input(value: Group | Query) -> dict[str, object]:
+    """The fields for a stored digest. A new field must count only if it is set, so that the stored digests stay valid."""
+    return asdict(
+        value, dict_factory=lambda pairs: {name: stated for name, stated in pairs if stated or name not in _COUNTED_IF_SET}
+    )
 
 
 def content_digest(group: Group) -> str:

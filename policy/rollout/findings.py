@@ -13,7 +13,7 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED, Record
 from copyhold.policy.health.rules import needs_check
 from copyhold.policy.plan.decide import Decision
-from copyhold.policy.plan.groups import CurrentGroups, group_refs
+from copyhold.policy.plan.groups import CurrentGroups, digest_input, group_refs
 from copyhold.policy.plan.order import Plan
 from copyhold.policy.record_index import RecordIndex
 from copyhold.policy.rollout.baseline import ABSENT, all_revert, has_changed, is_revert, newcomers
@@ -23,7 +23,6 @@ from copyhold.policy.rollout.revision import Revision
 from copyhold.policy.rollout.targets import affects_wave, is_change, is_pruned, is_withdrawn_in_waves, marked_for_wave
 from copyhold.policy.rollout.waves import Fleet
 from copyhold.policy.ssa.payload import digest_of
-from copyhold.policy.upgrade.digests import digest_input
 
 
 class SurveyedBatch(NamedTuple):

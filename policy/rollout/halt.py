@@ -59,14 +59,14 @@ class Rendered:
 
 @value_class
 class Halt:
-    """`status.rollout.halt`. `apis.copyhold.rollout.HaltStatus` describes the fields."""
+    """What has failed. Each later change is compared with it, to tell a fix from an unrelated change."""
 
-    lasting: bool = False
-    targets: frozenset[str] = frozenset()
-    others: frozenset[str] = frozenset()
-    failed: frozenset[str] = frozenset()
-    related: frozenset[str] = frozenset()
-    groups: frozenset[str] = frozenset()
+    lasting: bool = False  # it outlasts a recovery, because namespaces were waiting when it began
+    targets: frozenset[str] = frozenset()  # the kinds and names of the targets whose change has failed
+    others: frozenset[str] = frozenset()  # those of the other targets whose change waits
+    failed: frozenset[str] = frozenset()  # digests of the failed change
+    related: frozenset[str] = frozenset()  # digests of the targets that changed together with it, and of the failed targets
+    groups: frozenset[str] = frozenset()  # digests of the groups that render the failed change
 
     @classmethod
     def of(cls, stored: Manifest) -> Halt:

@@ -4,6 +4,9 @@ from collections.abc import Mapping
 from dataclasses import field
 from enum import StrEnum
 
+from pydantic.alias_generators import to_camel
+
+from copyhold.apis.copyhold.rollout import RolloutStatus
 from copyhold.apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT, RESUME_ROLLOUT, Manifest
 from copyhold.apis.values import value_class
 from copyhold.policy.rollout.halt import Halt
@@ -21,7 +24,6 @@ from copyhold.policy.rollout.sections import (
 )
 from copyhold.policy.rollout.waves import Units
 from copyhold.policy.ssa.payload import digest_of
-from copyhold.policy.upgrade.rollouts import current_rollout
 
 LONGEST_TOKEN = 64
 """The status stores a longer value of an annotation as a digest."""
@@ -29,6 +31,10 @@ LONGEST_TOKEN = 64
 EVERY_STAGE = "*"
 """In `promoted_stages`: all waiting units get the change at once."""
 
+INTERNAL = "internal"
+"""The field of `status.rollout` for everything that its model does not describe."""
+
+_DOCUMENTED = frozenset(map(to_camel, RolloutStatus.model_fields))
 
 _STORED_IF_ZERO = frozenset({"failed", "wave", "waves", "updated", "total"})
 
@@ -69,7 +75,7 @@ class Requests:
 
 @value_class
 class Progress:
-    """`status.rollout`, which stores the fields of all sections (`sections.py`) in one flat map.
+    """`status.rollout`, which stores the fields of all sections (`sections.py`).
 
     A unit of `position.earlier`, `position.current` or `failures` is also `pending` if a newer change waits for it.
     """
@@ -89,7 +95,8 @@ class Progress:
     @classmethod
     def of(cls, status: Manifest) -> Progress:
         """Read it from the status of a parent."""
-        stored = current_rollout(status.get("rollout") or {})
+        stored = status.get("rollout") or {}
+        stored = stored | (stored.get(INTERNAL) or {})
         return cls(
             phase=Phase(stored.get("phase", Phase.COMPLETE)),
             waiting_for=stored.get("waitingFor") or "",
@@ -118,7 +125,9 @@ class Progress:
         }
         for section in (self.position, self.backlog, self.health, self.digests, self.items, self.handled, self.summary):
             values |= stored_section(section)
-        return _without_empty(values)
+        values = _without_empty(values)
+        internal = {name: value for name, value in values.items() if name not in _DOCUMENTED}
+        return {name: value for name, value in values.items() if name in _DOCUMENTED} | _without_empty({INTERNAL: internal})
 
     @property
     def pending(self) -> Units:

@@ -8,7 +8,6 @@ from copyhold.policy.rollout.halt import Rendered
 from copyhold.policy.rollout.progress import EVERY_STAGE, Phase, Progress, Requests, WaitingFor
 from copyhold.policy.rollout.sections import Position
 from copyhold.policy.rollout.waves import Fleet, Units
-from copyhold.policy.upgrade.rollouts import is_fixed_without_halt
 
 MAX_RESTARTS = 2
 """The number of consecutive restarts that sources may cause. A later version then waits until an overdue wave is applied."""
@@ -117,7 +116,7 @@ def _fixes_halt(progress: Progress, before: Progress, revision: Revision) -> boo
         return False
     if before.halt is None:
         retried = revision.retried & revision.unready
-        return is_fixed_without_halt(
+        return _is_fixed_without_halt(
             failed, progress.pending, outdated=revision.outdated, retried=retried, replaced=revision.replaced
         )
     return before.halt.is_fixed(
@@ -186,3 +185,14 @@ def _first_units(progress: Progress, fleet: Fleet, revision: Revision, *, fixed:
     if again:
         return first if fleet.batch_size(stage) >= len(fleet.members[stage]) else first | again
     return first | progress.applied if fleet.rank(progress.applied) <= fleet.rank(revision.outdated) else first
+
+
+def _is_fixed_without_halt(failed: Units, pending: Units, *, outdated: Units, retried: Units, replaced: Units) -> bool:
+    """Whether a revision fixes a halt that does not say what had failed. `retried` has only the units that still fail.
+
+    A refused target looks changed after any edit, so it proves no fix.
+    """
+    if not pending:  # the failed change cannot spread
+        return not failed.isdisjoint(retried)
+    is_reverted = pending.isdisjoint(outdated)
+    return is_reverted or not failed.isdisjoint(replaced)

@@ -1,4 +1,4 @@
-"""The sections of a rollout's `Progress`. `apis.copyhold.rollout.RolloutStatus` describes each field under its stored name."""
+"""The sections of a rollout's `Progress`. `apis.copyhold.rollout.RolloutStatus` describes the fields that users read."""
 
 from collections.abc import Container, Mapping
 from dataclasses import field, fields, replace
@@ -31,12 +31,19 @@ class Backlog:
 
     pending: Units = frozenset()
     first: Units = frozenset()
+    """The waiting namespaces that are the first wave of their stage, such as those that failed before a fix."""
     overdue: Units = frozenset()
+    """The namespaces that were still waiting when a newer change arrived. They precede the others of their stage."""
     reverting: Units = frozenset()
+    """The waiting namespaces that skip waves and promotions, because of `revert: Immediate`."""
     joined: Units = frozenset()
+    """The waiting namespaces that joined during a halt, and have not received the failed targets."""
     restarts: int = 0
+    """How often a source has changed since one of the `overdue` namespaces was updated."""
     superseded: bool = False
+    """True while a newer version of a source waits, so that the `overdue` namespaces are updated first."""
     unstarted: bool = False
+    """True if no wave has started since the latest change."""
 
     def having(self, pending: Units) -> Backlog:
         """The backlog in which exactly these units wait."""
@@ -52,10 +59,15 @@ class UnitHealth:
     failures: Units = frozenset()
     accepted: Units = frozenset()
     forbidden: Units = frozenset()
+    """The failed namespaces that only lack a permission. They stop counting as failures when it is granted."""
     recovering: Units = frozenset()
+    """The namespaces with an unchanged target that was Unhealthy before the rollout. It may recover until the `timeout`."""
     unhealthy: Mapping[str, datetime] = field(default_factory=dict)
+    """The namespaces that have received the change, and may still become healthy. `timeout` counts from `since`."""
     unstable: Mapping[str, datetime] = field(default_factory=dict)
+    """The namespaces that were unhealthy in their wave, and have not been healthy for an `interval` since."""
     recovered: Mapping[str, datetime] = field(default_factory=dict)
+    """The `unstable` namespaces that are healthy now."""
 
     def with_timers_of(self, units: Container[str]) -> UnitHealth:
         """The health in which only these units keep their timers."""
@@ -74,12 +86,19 @@ class Digests:
     """Identifies the change that is rolled out."""
 
     revision: str = ""
+    """A digest of the generation and the shared sources that are rolled out."""
     rendered: str = ""
+    """The `revision` that last changed what is rolled out. A promotion is valid only for it."""
     declared: str = ""
-    changing: frozenset[str] = frozenset()  # the groups that the rollout changes
-    unchanged: frozenset[str] = frozenset()  # the other groups that follow the waves
+    """A digest of the scope, the ServiceAccount and the groups that follow the waves."""
+    changing: frozenset[str] = frozenset()
+    """A digest of each group that the rollout changes, with its shared sources."""
+    unchanged: frozenset[str] = frozenset()
+    """A digest of each other group that follows the waves. Its targets do not wait."""
     sources: frozenset[str] = frozenset()
-    unit_baselines: frozenset[str] = frozenset()  # of the units that lose a target (`baseline.py`)
+    """Digests of up to 50 shared sources, to find the cause of the next change."""
+    unit_baselines: frozenset[str] = frozenset()
+    """For each namespace in which the rollout removes a target: a digest of its previous targets, to recognize a revert."""
 
     @property
     def groups(self) -> frozenset[str]:
@@ -91,9 +110,12 @@ class Digests:
 class Items:
     """Keeps the items of `forEach` from starting or halting a rollout (see `item_sources.py` and `items.py`)."""
 
-    ignore_list: frozenset[str] = frozenset()  # the items, targets and groups whose failure halts nothing
+    ignore_list: frozenset[str] = frozenset()
+    """Digests of up to 2,000 items, targets and groups that halt nothing: they failed before, or an item was edited."""
     item_sources: frozenset[str] = frozenset()
+    """Digests of up to 2,000 sources that the items of several namespaces read."""
     item_revisions: frozenset[str] = frozenset()
+    """For each group that reads those sources: a digest that changes only with their content."""
 
 
 @value_class

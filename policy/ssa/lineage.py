@@ -6,7 +6,6 @@ from hashlib import blake2b
 from typing import NamedTuple
 
 from copyhold.apis.meta import Key
-from copyhold.policy.upgrade.annotations import may_omit_lineage
 
 MAX_INHERITED = 200
 """How many ancestors of its sources a target keeps."""
@@ -86,5 +85,5 @@ def fingerprint(text: str) -> str:
 
 
 def is_outdated(stated: str, lineage: Lineage) -> bool:
-    """Whether an annotation with this fingerprint needs an apply."""
-    return not may_omit_lineage(stated, lineage.inherited) and stated != fingerprint(format_lineage(lineage))
+    """Whether an annotation with this fingerprint needs an apply. A missing one waits until a source has a lineage."""
+    return bool(stated or lineage.inherited) and stated != fingerprint(format_lineage(lineage))

@@ -27,6 +27,7 @@ from copyhold.apis.meta import (
     Manifest,
 )
 from copyhold.apis.values import value_class
+from copyhold.policy.upgrade.annotations import earlier_permits as earlier_permits
 from copyhold.policy.upgrade.annotations import has_field_list, unnamed_permits, untitled_origins
 
 PERMIT_TITLE = "ResourcePermit/"

@@ -35,6 +35,7 @@ from copyhold.policy.ssa.lineage import fingerprint
 from copyhold.policy.ssa.origin import (
     Origin,
     display_title,
+    earlier_permits,
     forgeable_annotations,
     origins,
     protection_in,
@@ -42,7 +43,6 @@ from copyhold.policy.ssa.origin import (
 from copyhold.policy.ssa.payload import KEEP, digest_of, is_mark
 from copyhold.policy.ssa.retention import Retention, retention_of
 from copyhold.policy.ssa.writers import Writer, applied_by_parents, clients, writers_of
-from copyhold.policy.upgrade.annotations import earlier_permits
 
 MANAGER_PREFIX = f"{GROUP}/"
 

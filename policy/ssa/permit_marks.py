@@ -10,8 +10,7 @@ from copyhold.apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, MANAGED, OVE
 from copyhold.apis.values import value_class
 from copyhold.policy.kube.velero import is_restored_by_velero
 from copyhold.policy.ssa.entries import predates_object
-from copyhold.policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE, origins
-from copyhold.policy.upgrade.annotations import earlier_permits
+from copyhold.policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE, earlier_permits, origins
 
 
 @value_class

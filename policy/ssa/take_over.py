@@ -30,6 +30,7 @@ from copyhold.policy.ssa.writers import (
     REPLICAS,
     TOOLS,
     TRACKING,
+    Role,
     applied_by_parents,
     clients,
     fixed_fields,
@@ -39,7 +40,6 @@ from copyhold.policy.ssa.writers import (
     role_of,
     without_marks,
 )
-from copyhold.policy.upgrade.takeovers import Role
 
 HELM_RELEASE = re.compile(r"Helm release (?P<namespace>[a-z0-9-]{1,63})/(?P<name>[a-z0-9.-]{1,63})")
 """The value of the annotation TAKEN_FROM for an object of Helm. Otherwise it has the names of field managers."""

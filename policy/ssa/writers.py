@@ -1,5 +1,6 @@
 """Tells the tools that write whole objects from third parties, and lists the fields that no transfer removes."""
 
+from enum import StrEnum
 from typing import NamedTuple
 
 from copyhold.apis.meta import ACCOUNT_PREFIX, GROUP, MANAGED, Manifest
@@ -21,7 +22,6 @@ from copyhold.policy.ssa.field_sets import (
 )
 from copyhold.policy.ssa.origin import PERMIT_MANAGER
 from copyhold.policy.ssa.payload import is_mark
-from copyhold.policy.upgrade.takeovers import Role
 
 WIPED = "before-first-apply"
 """The field manager to which the API server assigns all fields of an object without managedFields, at the next apply."""
@@ -81,6 +81,14 @@ MAX_WRITERS = 4
 MAX_FIELDS = 8
 MAX_PATH = 120
 """The limits for what the index stores about one object."""
+
+
+class Role(StrEnum):
+    """What a managedFields entry reveals about an object that counts as created by a parent."""
+
+    CREATOR = "creator"  # the client had written the object before any parent
+    TOOL = "tool"  # it may have done so
+    OTHER = "other"
 
 
 class Writer(NamedTuple):

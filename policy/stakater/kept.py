@@ -1,6 +1,7 @@
 """Decides which targets of a Template instance outlive it, as they would outlive a Helm release."""
 
 from copyhold.apis.intent import Deletion
+from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Manifest
 from copyhold.policy.kube.contents import CRD
 from copyhold.policy.plan.decision import Item, Owner
@@ -8,6 +9,14 @@ from copyhold.policy.plan.ownership.provenance import was_created
 from copyhold.policy.ssa.fields import at
 from copyhold.policy.ssa.ownership import Live, controller_of, entry_of, reference_path
 from copyhold.policy.ssa.retention import Retention
+
+REFERENCES_CHECKED = "referencesChecked"
+"""The status field of a v1 or legacy instance whose kept targets have no owner reference."""
+
+
+def needs_reference_check(parent: Parent) -> bool:
+    """Whether a v1 or legacy instance has targets, and it is unknown whether the kept ones have an owner reference."""
+    return "records" in parent.status and not parent.status.get(REFERENCES_CHECKED)
 
 
 def retention(item: Item, live: Live, owner: Owner) -> Retention:

@@ -65,7 +65,7 @@ def value_of_object(source: ObjectRef, manifest: Manifest) -> Any:
 def value_of_list(source: ObjectRef, items: list[Manifest], *, nested: bool = False) -> list[Any]:
     """The matches of the path in a list of objects, or the list that a path such as `.items` names. Raises Blocked, BadSource.
 
-    With `nested`, it is always the matches (see `v2_kept_for`). A filter or an empty list may then have none.
+    With `nested`, it is always the matches (see `OldBehaviour.NESTS_LISTS`). A filter or an empty list may then have none.
     """
     root = {"apiVersion": source.api_version, "kind": f"{source.kind}List", "items": items}
     optional = nested and (not items or jsonpath.parse(source.json_path).filters)

@@ -6,11 +6,11 @@ from typing import Any
 
 from copyhold.apis.meta import Manifest
 from copyhold.apis.reasons import Reason
+from copyhold.apis.status_format import CURRENT_FORMAT, WAITS_FOR_EDIT, OldBehaviour, keeps, still_waiting
 from copyhold.apis.values import value_class
 from copyhold.policy.kube.conditions import condition
 from copyhold.policy.stakater.frozen import mode
 from copyhold.policy.stakater.v2status import UNENFORCED, V2Reason
-from copyhold.policy.upgrade.templates import has_empty_explicit, stays_closed
 
 
 class TemplatePhase(StrEnum):
@@ -49,13 +49,17 @@ def template_status(template: Manifest, verdict: TemplateVerdict, users: int, no
         each["type"]: each for each in (template.get("status") or {}).get("conditions") or ()
     }
     rows = [*_rows(verdict), *([_blocked(users)] if users and template["metadata"].get("deletionTimestamp") else [])]
-    if has_empty_explicit(template):
+    if ((template.get("spec") or {}).get("targetNamespaces") or {}).get("explicit") == {}:
         rows.append(_empty_explicit(template))
     if unenforced:
         rows.append(("EnforcementActive", "False", "WebhookInactive", UNENFORCED))
     elif mode(template) == "strict":
         rows.append(("EnforcementActive", "True", "WebhookActive", ""))
+    emptied: Manifest = {WAITS_FOR_EDIT: []} if WAITS_FOR_EDIT in (template.get("status") or {}) else {}  # for the merge patch
     return {
+        **CURRENT_FORMAT,
+        **emptied,
+        **still_waiting(template),
         "observedGeneration": generation,
         "phase": str(verdict.phase),
         "conditions": [condition(before.get(row[0]), *row, generation=generation, now=now) for row in rows],
@@ -72,7 +76,7 @@ _Row = tuple[str, str, str, str]
 
 def _empty_explicit(template: Manifest) -> _Row:
     type_, effect = "OpenToAllNamespaces", "allows all namespaces, although it allowed none in release 0.1.0"
-    if stays_closed(template):
+    if keeps(template, OldBehaviour.ALLOWS_NO_NAMESPACE):
         type_, effect = (
             Reason.CLOSED_SINCE_UPGRADE,
             "allows no namespace as in release 0.1.0, and all after the next edit of spec",

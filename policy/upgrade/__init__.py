@@ -1,33 +1,17 @@
-"""Reads what earlier releases have stored, so that the other packages know only today's form.
+"""Reads what earlier releases have stored, so that the other packages know only today's format.
 
-The code that reads stored data calls a module here. It gets today's form, or a plain value if the old data keeps its old meaning
-until the next edit. `tests/policy/upgrade/test_boundary.py` lists the exceptions.
+Each kind of stored data has one reader, and only these readers may import this package (see the contract in `pyproject.toml`).
+A fact that a release did not store is unknown in today's format, and needs no code here.
 
-| Releases | Stored differently | Module |
-| --- | --- | --- |
-| 0.1.0 | a status without `summary`; no targets in `kube-*` namespaces | `parents` |
-| 0.1.0 | records of Helm hooks | `records` |
-| 0.1.0 | targets without the origin annotation | `annotations` |
-| 0.1.0 | a denied permit without an end; a requester's signature without a time | `permits` |
-| 0.1.0 | an empty `targetNamespaces.explicit` in place of a `deny` list | `templates` |
-| 0.1.0 | lists inside lists as parameters; dropped keys, and texts in place of null | `instances` |
-| up to 0.2.0 | a status without `appliedSpec`; targets that a blocked parent did not prune | `parents` |
-| 0.2.0 | a rollout without `declared`, `unhealthy` and `halt` | `rollouts` |
-| 0.3.0 | a takeover of the applied fields only, without an annotation | `takeovers` |
-| up to 0.3.0 | digests of groups that had fewer fields | `digests` |
-| up to 0.3.0 | targets without a lineage | `annotations` |
-| up to 0.3.0 | Leases with an older protocol, or with none | `leases` |
-| up to 0.3.0 | the inventory of a library's owner without a condition type | `library_owners` |
-| up to 0.3.0 | charts that were rendered without the cluster; no stored renderings | `instances`, `renderings` |
-| up to 0.4.0 | a status without `stalledAtUpgrade` | `parents` |
-| up to 0.4.0 | owner references on targets that must outlive their instance | `instances` |
-| 0.4.0 | renderings with fewer fields | `renderings` |
-| 0.4.0, 0.5.0 | lists of the fields that end with a permit, in place of their earlier values | `exceptions` |
-| 0.5.0, 0.6.0 | a second record of an exception, by the parent; no digests of the permit's values | `exceptions` |
-| up to 0.5.0; up to 0.7.0 | follow-up permits without `firstUid`; without `extendedUid` | `follow_ups` |
-| up to 0.6.0 | a status without `addsSystemNamespaces`; no `kube-*` namespaces in `deployedNamespaces` | `parents` |
-| up to 0.6.0 | a status without `failures`, of a parent that waits for a dependency | `parents` |
-| up to 0.6.0 | generated roles without their own label, whose prune roles do not suffice alone | `roles` |
-| up to 0.7.0 | webhooks in place of the admission policies | `webhooks` |
-| up to 0.7.0 | published settings with `confirmDataDeletion` | `settings` |
+| Stored data | Differs up to | Module | Reader |
+| --- | --- | --- | --- |
+| the status of a parent or a v2 Template | 0.7.0 | `migrate` | the API client |
+| the reasons in records | 0.7.0 | `reasons` | `policy.inventory` |
+| the origins of a target | 0.5.0 | `annotations` | `policy.ssa.origin` |
+| the record of an exception | 0.6.0 | `exceptions` | `policy.permits.exceptions.record` |
+| a permit, whose signed status cannot be converted | 0.1.0 | `permits` | its verifier and its schedule |
+| a stored rendering | 0.4.0 | `renderings` | `policy.stakater.generated.stored` |
+| Leases | 0.3.0 | `leases` | the elector |
+| a webhook configuration | 0.7.0 | `webhooks` | the registration of the webhooks |
+| generated roles; published settings | 0.6.0; 0.7.0 | `roles`; `settings` | the check before an upgrade |
 """

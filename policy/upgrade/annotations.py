@@ -1,6 +1,6 @@
 """Reads the annotations that earlier releases wrote on targets, and accounts for those that they did not write."""
 
-from collections.abc import Collection, Iterator
+from collections.abc import Iterator
 from typing import NamedTuple
 
 from copyhold.apis.meta import (
@@ -52,11 +52,6 @@ def earlier_permits(metadata: Manifest) -> list[str]:
     labels, annotations = metadata.get("labels") or {}, metadata.get("annotations") or {}
     uids = unnamed_permits(metadata) if MANAGED in labels else ()
     return [uid for uid in uids if f"{ACCOUNT_PREFIX}{uid}" in annotations and f"{ORIGIN_PREFIX}{uid}" not in annotations]
-
-
-def may_omit_lineage(stated: str, inherited: Collection[str]) -> bool:
-    """The targets of releases before 0.4.0 have no lineage. They get it with their next change, or when a source has one."""
-    return not stated and not inherited
 
 
 def has_field_list(word: str) -> bool:

@@ -1,10 +1,9 @@
-"""Reads the permits that earlier releases have signed, denied or activated."""
+"""Reads the permits that earlier releases have signed or denied."""
 
-from collections.abc import Collection, Mapping
+from collections.abc import Mapping
 
 from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.meta import Manifest
-from copyhold.apis.record import Record
 from copyhold.policy.kube.conditions import ready_of
 
 
@@ -22,8 +21,3 @@ def signed_seal(seal: object) -> Manifest:
     """The field `seal` in the signed text of a requester. Release 0.1.0 stored only key and signature, and omitted it."""
     rest = {key: value for key, value in seal.items() if key not in ("key", "signature")} if isinstance(seal, Mapping) else {}
     return {"seal": rest} if rest else {}
-
-
-def is_interrupted_without_origin(record: Record | None, uid: str, earlier_permits: Collection[str]) -> bool:
-    """Earlier releases wrote no origin for a permit, which must still revoke the target of an interrupted activation."""
-    return record is not None and record.pending and uid in earlier_permits

@@ -43,7 +43,7 @@ def test_items_that_their_teams_break_during_a_rollout_do_not_halt_it(stage):
     for space in (a, b):
         change(stage, items["unrendered", space], v=None, other="1")
         change(stage, items["refused", space], v="no label")
-    eventually(lambda: len(rollout(stage, parent).get("excused", ())) == 4)
+    eventually(lambda: len(rollout(stage, parent)["internal"].get("excused", ())) == 4)
     manager.stop()
     item(stage, "new", b, v="no label")
     stage.edit(parent, rollout=SLOWLY | {"interval": "0s"})
@@ -196,10 +196,10 @@ def test_only_the_content_of_a_source_that_items_name_starts_a_rollout(stage):
     query = {"index": "found", "apiVersion": "v1", "kind": "ConfigMap", "namespace": stage.home, "name": "{{ item.data.v }}"}
     manager = stage.manager()
     stage.ready(parent := distribute(stage, one | {"context": {"resources": [query]}}, *spaces, rollout=SLOWLY))
-    revision = rollout(stage, parent)["revision"]
+    revision = rollout(stage, parent)["internal"]["revision"]
     second = item(stage, "x", b, v="central")
     eventually(lambda: stage.ready(parent)["message"].startswith("reconciled 2 targets"))
-    assert rollout(stage, parent)["revision"] == revision
+    assert rollout(stage, parent)["internal"]["revision"] == revision
 
     manager.stop()
     change(stage, source, v="2")
@@ -207,10 +207,10 @@ def test_only_the_content_of_a_source_that_items_name_starts_a_rollout(stage):
     has(stage, "x-d", a, "2")
     manager.idle()
     has(stage, "x-d", b, "1")
-    revision = rollout(stage, parent)["revision"]
+    revision = rollout(stage, parent)["internal"]["revision"]
 
     manager.stop()
     stage.delete(second)
     manager.start()
     stage.gone(config_map("x-d", None, b))
-    assert rollout(stage, parent)["revision"] == revision
+    assert rollout(stage, parent)["internal"]["revision"] == revision

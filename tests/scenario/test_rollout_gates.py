@@ -68,7 +68,10 @@ def upgrade_with_edit(fleet, manager, *groups):
     """Reduce the status to what release 0.2.0 stored, and edit the parent before the controller starts."""
     manager.stop()
     status = fleet.stage.read(fleet.parent)["status"]
-    status["rollout"] = {key: value for key, value in status["rollout"].items() if key in FIELDS_OF_0_2_0}
+    del status["format"]
+    status["rollout"] = {
+        key: value for key, value in (status["rollout"] | status["rollout"]["internal"]).items() if key in FIELDS_OF_0_2_0
+    }
     for item in status["processedItems"]:
         for key in ("change", "baseline", "resourceGroup"):
             item.pop(key, None)

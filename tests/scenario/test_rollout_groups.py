@@ -35,7 +35,7 @@ def test_a_reorder_changes_neither_the_records_nor_the_pace_of_a_removal(stage):
     later(manager, seconds=0)
     after = stage.read(fleet.parent)["status"]
     assert after["processedItems"] == before["processedItems"]
-    assert after["rollout"]["rendered"] == before["rollout"]["rendered"]
+    assert after["rollout"]["internal"]["rendered"] == before["rollout"]["internal"]["rendered"]
 
     stage.api.delete(token).expect(200)
     eventually(lambda: fleet.values("token") == "- -")

@@ -29,7 +29,7 @@ def gated(stage, *groups, revert="Immediate"):
 def halt_in_production(fleet, manager):
     """Promote the change, and let it fail in the first namespace."""
     fleet.promote()
-    eventually(lambda: fleet.reaches(wave=2).keys() & {"unhealthy", "failures"})  # the timeout starts here
+    eventually(lambda: "failures" in (now := fleet.reaches(wave=2)) or "unhealthy" in now["internal"])  # the timeout starts here
     later(manager, minutes=10)
     fleet.reaches(phase="Halted", failures=fleet.spaces[:1])
 
@@ -46,7 +46,7 @@ def test_a_revert_repairs_production_without_a_promotion(stage):
     status = shows(stage, fleet.parent, "Succeeded")
     assert list(map(fleet.values, ("app", "old", "new"))) == ["1 1 1", "1 1 1", "- - -"]
     assert status["rollout"]["waves"] == 1
-    assert "rosters" not in status["rollout"]
+    assert "rosters" not in status["rollout"]["internal"]
     assert not any("baseline" in item for item in status["processedItems"])
 
 

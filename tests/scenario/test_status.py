@@ -30,7 +30,7 @@ def test_status_has_the_service_account_tenants_size_and_one_item_per_target(sta
     assert all(re.fullmatch("[0-9a-f]{16}", status.pop(name)) for name in ("appliedSpec", "orphanGroups"))
     assert status == {
         "observedGeneration": 1,
-        "stalledAtUpgrade": False,
+        "format": 8,
         "lastHandledReconcileAt": "",
         "selectedTenants": [solar, wind],
         "serviceAccount": {"name": "runner", "namespace": stage.home},

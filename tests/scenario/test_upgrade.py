@@ -14,7 +14,7 @@ def test_a_blocked_parent_keeps_a_namespace_that_left_before_the_upgrade(stage: 
     stage.ready(stage.edit(parent, dependsOn=[{"name": "missing"}]), "False")
     manager.idle()
     manager.stop()
-    stage.api.merge_patch(parent, {"status": {"appliedSpec": None}}, subresource="status").expect(200)
+    stage.api.merge_patch(parent, {"status": {"appliedSpec": None, "format": None}}, subresource="status").expect(200)
     stage.api.merge_patch(ref("v1", "Namespace", early), {"metadata": {"labels": None}}).expect(200)
     manager.start()
     stage.becomes(parent, lambda live: "KeptSinceUpgrade" in str(live["status"]["conditions"]))

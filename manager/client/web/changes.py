@@ -63,11 +63,11 @@ class Changes(NamedTuple):
 
 async def read_changes(page: Page, parent: Parent) -> Changes | None:
     """None unless a rollout is running, or the parent is cordoned."""
-    if Progress.of(parent.status).phase is Phase.COMPLETE and not parent.cordoned:
+    progress = Progress.of(parent.status)
+    if progress.phase is Phase.COMPLETE and not parent.cordoned:
         return None
-    rollout = parent.status.get("rollout") or {}
     compared = handled_token(parent), drift_of(parent).get("message")
-    version = f"{parent.generation} {rollout.get('rendered')} {rollout.get('updated')} {compared}"
+    version = f"{parent.generation} {progress.digests.rendered} {progress.updated} {compared}"
     load = partial(_read, page.viewer, parent, page.site.planning)
     try:
         return await page.viewer.cached((parent.uid, "changes"), load, version=version, seconds=KEEP_SECONDS)

@@ -43,7 +43,7 @@ from copyhold.policy.permits.phases import annotation, manager_steps
 from copyhold.policy.permits.phases.conditions import CLOSING, KEPT_DENIAL, with_ready
 from copyhold.policy.permits.phases.extension import ends_with, extended_name
 from copyhold.policy.permits.phases.restore import is_copy
-from copyhold.policy.permits.phases.schedule import Action, Due, active_of, due, ending, holds, phase_of
+from copyhold.policy.permits.phases.schedule import Action, Due, active_of, due, ending, holds, is_kept_denial, phase_of
 from copyhold.policy.permits.phases.transition import StatusChange, Transition
 from copyhold.policy.permits.phases.waiting import while_waiting
 from copyhold.policy.permits.reasons import TransitionReason
@@ -51,7 +51,6 @@ from copyhold.policy.permits.revocation.outcome import is_open, last_entry, over
 from copyhold.policy.permits.revocation.records import record_of, with_failure
 from copyhold.policy.permits.revocation.remains import needs_search, retry_of, with_search
 from copyhold.policy.tenancy import Tenancy, terminating
-from copyhold.policy.upgrade.permits import is_kept_denial
 
 MAX_STEPS = 12
 """The maximum number of steps in one reconcile. More steps indicate a bug, and continue in the next reconcile."""

@@ -20,6 +20,7 @@ from copyhold.manager.reconcile.rendering.desired import Rendering
 from copyhold.manager.reconcile.rendering.sources import Inputs
 from copyhold.manager.reconcile.target_hooks import target_hooks_of
 from copyhold.policy.agenda.batching import is_among
+from copyhold.policy.plan.chart_hooks import orphaning_hooks
 from copyhold.policy.plan.decide import Item
 from copyhold.policy.plan.exception_hooks import with_overrides
 from copyhold.policy.plan.hooks import hooks_of_kind
@@ -34,7 +35,6 @@ from copyhold.policy.record_index import RecordIndex
 from copyhold.policy.ssa.ownership import Live, observe
 from copyhold.policy.ssa.payload import Desired
 from copyhold.policy.tenancy import terminating
-from copyhold.policy.upgrade.records import orphaning_hooks
 
 
 async def observe_targets(

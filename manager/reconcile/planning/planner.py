@@ -10,6 +10,7 @@ from copyhold.apis.meta import Key
 from copyhold.apis.parts import is_part, item_key, split_part
 from copyhold.apis.problems import Invalid, Problem
 from copyhold.apis.record import Record
+from copyhold.apis.status_format import OldBehaviour, keeps
 from copyhold.apis.values import value_class
 from copyhold.manager.common.pacing import paced
 from copyhold.manager.kube.interfaces import Actor, Resource
@@ -39,6 +40,7 @@ from copyhold.policy.plan.groups import CurrentGroups
 from copyhold.policy.plan.messages.bindings import literal_roles
 from copyhold.policy.plan.messages.denials import rbac_argument
 from copyhold.policy.plan.messages.hints import Finding, ScopeHints, scope_hints
+from copyhold.policy.plan.old_scope import closed_namespaces, kept_departures
 from copyhold.policy.plan.order import Plan, in_apply_order
 from copyhold.policy.plan.ownership.restore import await_restore, is_restored, origin_title
 from copyhold.policy.plan.producers.departure import departures
@@ -50,7 +52,6 @@ from copyhold.policy.plan.writing.cordon import cordon, unless_cordoned
 from copyhold.policy.record_index import RecordIndex, indexed
 from copyhold.policy.removal.budget import within_budget
 from copyhold.policy.tenancy import Selection, Tenancy, Unit, select, terminating
-from copyhold.policy.upgrade.parents import closed_namespaces, kept_departures, stalled_at_upgrade, stays_closed
 
 CONDITION_PERIOD = 60.0
 """Seconds after which a condition that uses `now` is evaluated again."""
@@ -117,8 +118,7 @@ async def plan_units(
     actor = Actor(account(intent, parent.namespace, plan_ctx.accounts), parent.uid)
     owner = await _owner(plan_ctx, parent, intent, actor.identity)
     selection, units, frozen = await _select(plan_ctx, parent, intent, request.units)
-    if stays_closed(parent):
-        closed = closed_namespaces(intent, records.units)
+    if closed := closed_namespaces(parent, records.units):
         units = [unit for unit in units if unit.namespace not in closed]
 
     async def rendered() -> tuple[Inputs, Rendering]:
@@ -258,7 +258,7 @@ def owner_of(parent: Parent, identity: Identity | None, accounts: Accounts | Non
         blocks=blocked_by(parent) if parent.deleting else frozenset(),
         native=parent.traits.native_status,
         local=parent.is_local,
-        stalled_at_upgrade=stalled_at_upgrade(parent),
+        stalled_at_upgrade=keeps(parent.object, OldBehaviour.STRICT_WAITS),
         argument=parent.argument,
         literal_roles=literal_roles(parent),
     )

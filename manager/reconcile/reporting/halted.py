@@ -14,7 +14,6 @@ from copyhold.policy.agenda.requests import HANDLED, gets_answers, handled_token
 from copyhold.policy.kube.conditions import not_ready, unsaved
 from copyhold.policy.kube.timestamps import format_time
 from copyhold.policy.plan.messages.parts import FIELD
-from copyhold.policy.upgrade.parents import may_write_summary
 
 log = structlog.get_logger("copyhold")
 
@@ -39,8 +38,7 @@ async def report_aborted(ctx: ReconcileContext, parent: Parent, state: ParentSta
         inventory = state.inventory if state is not None else await Inventory.unread(ctx.cluster, parent)
         now = format_time(ctx.clock.now())
         fields = not_ready(inventory.status, reason, message, generation=parent.generation, now=now)
-        if may_write_summary(parent):
-            fields |= summary_field(parent, message)
+        fields |= summary_field(parent, message)
         if has_failures_field(parent):
             fields[FIELD] = [blocked(parent, reason, message, problem.remedy).stored()]
         if observes:

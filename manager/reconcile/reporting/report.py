@@ -19,10 +19,10 @@ from copyhold.policy.kube.timestamps import format_time
 from copyhold.policy.plan.messages.failures import some
 from copyhold.policy.plan.messages.hints import health_hints, missing_source_hints, source_hints
 from copyhold.policy.plan.messages.watches import PolledSource, describe_sources, describe_targets
+from copyhold.policy.plan.old_scope import closed_namespaces, closed_system_namespaces
 from copyhold.policy.rbac.prune_roles import describe_wait
 from copyhold.policy.rbac.watch_roles import SECRETS
 from copyhold.policy.removal.access import describe_revocations
-from copyhold.policy.upgrade.parents import closed_namespaces, closed_system_namespaces, stays_closed
 
 
 async def save_status(
@@ -91,8 +91,10 @@ def _warnings(ctx: ReconcileContext, state: ParentState) -> tuple[tuple[Reason, 
         found.append((Reason.SOURCE_MISSING, listing(missing)))
     plan_ctx = ctx.scheduler.plan_context(state.parent)
     with suppress(Invalid):  # Ready reports it, and only an edit corrects it
-        if stays_closed(state.parent) and (closed := closed_namespaces(state.parent.intent(), state.records.units)):
-            message = f"as in release 0.1.0, nothing is applied to {', '.join(sorted(closed))}: the next edit of spec applies it"
+        if closed := closed_namespaces(state.parent, state.records.units):
+            message = (
+                f"as before the upgrade, nothing is applied to {', '.join(sorted(closed))}: the next edit of spec applies it"
+            )
             found.append((Reason.CLOSED_SINCE_UPGRADE, f"{message}, unless you add these names to namespaceNames.exclude"))
         instance = state.parent.intent() if state.parent.template else None
         if instance and (later := closed_system_namespaces(instance, plan_ctx.tenancy, plan_ctx.reserved)):

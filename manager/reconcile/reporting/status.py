@@ -11,6 +11,7 @@ from copyhold.apis.meta import CONFIRM_PRUNE, Key, Manifest
 from copyhold.apis.problems import Invalid, Problem
 from copyhold.apis.reasons import AUTHOR, Reason
 from copyhold.apis.record import MESSAGE_LIMIT, SHARED, Record
+from copyhold.apis.status_format import OldBehaviour, still_waiting
 from copyhold.apis.values import value_class
 from copyhold.manager.reconcile.planning.plan_context import UnitProblem
 from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
@@ -50,7 +51,6 @@ from copyhold.policy.removal.confirmations import delays, unmatched_confirmation
 from copyhold.policy.rollout.messages import halt_remedy, missing_targets, next_step, position, user_step
 from copyhold.policy.rollout.progress import Phase, Progress
 from copyhold.policy.rollout.workloads import pod_hint
-from copyhold.policy.upgrade.parents import stalled_at_upgrade
 
 MAX_LISTED_FAILURES = 3
 """How many failures a message lists."""
@@ -124,10 +124,8 @@ def report(status_input: StatusInput) -> Manifest:
     )
     # While the new spec waits, the previous digest stays, so that a reverted spec counts as applied at once.
     earlier = before.get("appliedSpec", "") if status_input.cordoned or is_waiting_to_apply else ""
-    # The field is written even if it is empty, because its absence has a meaning: see `policy.upgrade.parents.applied_spec`.
     status["appliedSpec"] = spec_digest(status_input.parent) if applied else earlier
-    if status_input.parent.traits.is_resource:
-        status["stalledAtUpgrade"] = stalled_at_upgrade(status_input.parent)
+    status |= still_waiting(status_input.parent.object, ended=_ended_behaviours(status))
     if takes_requests(status_input.parent):
         answered = "" if status_input.working else status_input.answered
         status[HANDLED] = answered or handled_token(status_input.parent)
@@ -143,6 +141,16 @@ def report(status_input: StatusInput) -> Manifest:
     if status_input.rollout is not None:
         status["rollout"] = status_input.rollout.stored()
     return status
+
+
+def _ended_behaviours(status: Manifest) -> set[OldBehaviour]:
+    """The old behaviours that end with this status, although the spec is not edited."""
+    ended = {OldBehaviour.KEEPS_DEPARTED_TARGETS, OldBehaviour.KEEPS_DEPARTED_TARGETS_IN_TENANT}
+    if ready_of(status)["status"] == "True":
+        ended.add(OldBehaviour.STRICT_WAITS)
+    if all(each["type"] != Reason.CLOSED_SINCE_UPGRADE for each in status["conditions"]):
+        ended.add(OldBehaviour.SKIPS_NAMED_SYSTEM_NAMESPACES)
+    return ended
 
 
 def _pruned_count(entry: Pruned) -> Manifest:

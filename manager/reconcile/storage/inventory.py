@@ -20,6 +20,7 @@ from copyhold.apis.meta import FINALIZER, GROUP, Key, Manifest, older
 from copyhold.apis.problems import Blocked, Gone, Invalid, Problem, Stale
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
+from copyhold.apis.status_format import CURRENT_FORMAT, FORMAT
 from copyhold.manager.common.pacing import paced
 from copyhold.manager.kube.interfaces import Cluster, Resource
 from copyhold.manager.reconcile.planning.live import read_parent
@@ -76,6 +77,7 @@ class Inventory:
         self._maybe_stored: list[Manifest] = []  # other statuses that may be stored even if no other client wrote
         # Identifies the controller to admission, which protects the status of a permit.
         self._admission_proof = parent.uid if parent.traits.signed_status else ""
+        self._has_format = parent.traits.in_controller and not parent.traits.signed_status
 
     def after(self, parent: Parent) -> Parent:
         """The newer of `parent` and the latest response, with the saved status.
@@ -350,6 +352,7 @@ class Inventory:
                 self._shards.pop(item["metadata"]["name"], None)
 
     async def _write_status(self, wanted: Manifest) -> bool:
+        wanted = wanted | CURRENT_FORMAT if self._has_format else wanted
         for attempt in range(ATTEMPTS):
             patch = merge_patch(self.status, wanted)
             if not patch:
@@ -368,9 +371,13 @@ class Inventory:
         raise Stale(f"{self._parent} changes faster than its status can be written")
 
     async def _send(self, patch: Manifest, wanted: Manifest) -> Manifest:
-        """Patch the status. A merge patch would drop the nulls in the targets of a permit, so a JSON patch sends those."""
+        """Patch the status, or replace it as a whole.
+
+        A converted status differs from the stored one, and a merge patch would drop the nulls in the targets of a permit.
+        """
         where = self._parent_resource, self._parent.namespace, self._parent.name
-        if self._parent.traits.signed_status and _has_null_in_targets(patch):
+        is_converted = FORMAT in patch and bool(self.status)
+        if is_converted or (self._parent.traits.signed_status and _has_null_in_targets(patch)):
             operations: list[Manifest] = [version_test(self._version), {"op": "add", "path": "/status", "value": wanted}]
             return await self._cluster.json_patch(*where, operations, subresource="status", proof=self._admission_proof)
 

@@ -15,6 +15,7 @@ from copyhold.apis.intent import WriteOptions
 from copyhold.apis.meta import KEEP_GENERATED, ROTATE_GENERATED, Key, Manifest, text_at
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED
+from copyhold.apis.status_format import OldBehaviour, keeps
 from copyhold.manager.common.pacing import gathered
 from copyhold.manager.common.plan_memory import check_kept, keep
 from copyhold.manager.kube.capabilities import CapabilityReader
@@ -47,12 +48,10 @@ from copyhold.policy.stakater.generated.changes import (
 )
 from copyhold.policy.stakater.generated.existing import LiveValues, restore_of
 from copyhold.policy.stakater.generated.fields import RenderedObject, manifests_of
-from copyhold.policy.stakater.generated.status import field_warnings
+from copyhold.policy.stakater.generated.status import field_warnings, may_have_generated
 from copyhold.policy.stakater.generated.stored import Basis, StoredRendering
 from copyhold.policy.stakater.generated.waiting import WaitingEdit, edit_or_wait, while_waiting
 from copyhold.policy.tenancy import Unit
-from copyhold.policy.upgrade.instances import generations, offline_for
-from copyhold.policy.upgrade.renderings import may_have_generated
 
 CONCURRENT_UNITS = 4
 """The namespaces of one instance that are rendered at once. More would queue before the charts of other instances."""
@@ -132,8 +131,8 @@ class Keeper:
         basis = await self._basis(source, stored.basis if stored else None)
         if stored is None:
             new = await self._render(source, basis, own)
-            keeps = self.kept.everything or may_have_generated(self.inputs.parent)
-            return await self._lane.run(without_stored, new, await own.among(new.objects), own.namespace) if keeps else new
+            is_kept = self.kept.everything or may_have_generated(self.inputs.parent)
+            return await self._lane.run(without_stored, new, await own.among(new.objects), own.namespace) if is_kept else new
 
         match change_of(stored.basis, basis):
             case BasisChange.NONE:
@@ -160,7 +159,7 @@ class Keeper:
         rotation = requested or (stored.rotation if stored else "")
         basis = replace(
             source.basis,
-            revision=generations(parent, self.template["metadata"]),
+            revision=f"{self.template['metadata'].get('generation', 0)}/{parent.generation}",
             rotation=rotation,
             requests_rotation=bool(requested),
             frozen=self.frozen,
@@ -168,8 +167,9 @@ class Keeper:
         return basis if isinstance(source, GoSource) else replace(basis, capabilities=await self._capabilities(stored, basis))
 
     async def _capabilities(self, stored: Basis | None, basis: Basis) -> Capabilities | None:
-        """None for a chart that was rendered without the cluster (see `offline_for`), until its next edit."""
-        edited = is_edited(stored, basis) if stored else not offline_for(self.inputs.parent, self.template)
+        """None for a chart that was rendered without the cluster, until its next edit."""
+        is_offline = keeps(self.inputs.parent.object, OldBehaviour.RENDERS_OFFLINE, self.template)
+        edited = is_edited(stored, basis) if stored else not is_offline
         earlier = stored.capabilities if stored else None
         if earlier is None and not edited:
             return None

@@ -5,17 +5,16 @@ from collections.abc import Collection
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Manifest
 from copyhold.apis.reasons import Reason
+from copyhold.apis.status_format import still_waiting
 from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
 from copyhold.policy.stakater.generated.status import reported_warnings, stored_field, warning_messages
-from copyhold.policy.upgrade.instances import OFFLINE_FOR, offline_for
 from copyhold.policy.withheld import withhold
 
 
 def rendering_fields(parent: Parent, rendered: Collection[RenderedInstance]) -> Manifest:
     """The status fields after these namespaces were rendered."""
     fields = stored_field(parent, [instance.generated is not None for instance in rendered])
-    offline = offline_for(parent, next((instance.template for instance in rendered), None))
-    return fields if offline is None else fields | {OFFLINE_FOR: offline}
+    return fields | still_waiting(parent.object, next((instance.template for instance in rendered), None))
 
 
 def warnings(parent: Parent, rendered: Collection[RenderedInstance], *, frozen: bool) -> dict[Reason, str]:

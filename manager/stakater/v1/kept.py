@@ -12,8 +12,7 @@ from copyhold.manager.reconcile.state import ParentState
 from copyhold.policy.plan.decide import Decision, Owner
 from copyhold.policy.ssa.entries import pinned
 from copyhold.policy.ssa.ownership import without_owner
-from copyhold.policy.stakater.kept import is_kept, own_controller
-from copyhold.policy.upgrade.instances import REFERENCES_CHECKED, needs_reference_check
+from copyhold.policy.stakater.kept import REFERENCES_CHECKED, is_kept, needs_reference_check, own_controller
 
 log = structlog.get_logger("copyhold")
 

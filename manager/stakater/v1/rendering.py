@@ -8,6 +8,7 @@ from datetime import datetime
 from copyhold.apis.intent import Group, Intent
 from copyhold.apis.problems import Invalid, Problem
 from copyhold.apis.reasons import Reason
+from copyhold.apis.status_format import OldBehaviour, keeps
 from copyhold.manager.kube.interfaces import ClusterReader, Resource
 from copyhold.manager.reconcile.planning.plan_context import PlanContext
 from copyhold.manager.reconcile.rendering.rendered import RenderedInstance, ResolvedParameter
@@ -20,10 +21,10 @@ from copyhold.manager.stakater.v1.releases import render_releases
 from copyhold.manager.stakater.v1.request import Chosen, RenderRequest, ask, choose
 from copyhold.manager.stakater.v1.sources import SourceObjects
 from copyhold.manager.stakater.v1.texts import gotemplates, manifests
+from copyhold.policy.stakater.dropped_texts import former_texts
 from copyhold.policy.stakater.frozen import may_freeze
 from copyhold.policy.stakater.v1write_options import stays, write_options
 from copyhold.policy.tenancy import Unit
-from copyhold.policy.upgrade.instances import former_texts, v1_kept_for
 
 
 async def render_instances(
@@ -99,7 +100,8 @@ def _rendered_instance(
 ) -> RenderedInstance | Problem:
     if isinstance(rendered, Problem):
         return rendered
-    kept = former_texts(one.chosen.manifest, one.chosen.given) if v1_kept_for(inputs.parent, one.chosen.manifest) else None
+    keeps_keys = keeps(inputs.parent.object, OldBehaviour.KEEPS_DROPPED_KEYS, one.chosen.manifest)
+    kept = former_texts(one.chosen.manifest, one.chosen.given) if keeps_keys else None
 
     def written(document: Document, *, retain: bool) -> Document:
         manifest = document.manifest

@@ -5,7 +5,6 @@ the time of the last apply, and Ready contains no duration, so that a reconcile 
 """
 
 from collections.abc import Iterable, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import field, replace
 from typing import Any
 
@@ -13,13 +12,13 @@ from copyhold.apis.meta import Key, Manifest
 from copyhold.apis.problems import Invalid, Problem
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED, Record
-from copyhold.apis.stakater.clustertemplateinstance import ADDS_SYSTEM_NAMESPACES
 from copyhold.apis.values import value_class
 from copyhold.manager.reconcile.rendering.rendered import MappedObject, RenderedInstance
 from copyhold.manager.reconcile.reporting.status import StatusInput, condition, conditions, failed_to, line, next_parents
 from copyhold.manager.stakater.generated.report import rendering_fields, warnings
 from copyhold.policy.stakater.frozen import frozen_namespaces
 from copyhold.policy.stakater.hashes import manifests_hash, mapping_hash
+from copyhold.policy.stakater.kept import REFERENCES_CHECKED, needs_reference_check
 from copyhold.policy.stakater.v1status import (
     Entries,
     UnitStatus,
@@ -32,7 +31,6 @@ from copyhold.policy.stakater.v1status import (
     outcome,
     truncate_entries,
 )
-from copyhold.policy.upgrade.instances import KEPT_FOR, REFERENCES_CHECKED, needs_reference_check, v1_kept_for
 
 
 def report(standing: StatusInput) -> Manifest:
@@ -48,8 +46,7 @@ def report(standing: StatusInput) -> Manifest:
         status[REFERENCES_CHECKED] = True
     if awaited := next_parents(standing.records):
         status["heirs"] = awaited
-    kept = v1_kept_for(standing.parent, next((made.template for made in rendered), None))
-    return status if kept is None else status | {KEPT_FOR: kept}
+    return status
 
 
 @value_class
@@ -137,9 +134,6 @@ def _cluster_scoped_status(seen: _Findings) -> Manifest:
         "namespaceCount": len(spaces),
         **_all_mapped(seen, spaces),
     }
-    with suppress(Invalid):  # Ready reports it, and only an edit corrects it
-        if standing.parent.intent().adds_system_namespaces:
-            status[ADDS_SYSTEM_NAMESPACES] = True
     template = next((made.template for made in standing.instances.values()), None)
     if template is not None:
         resources = template.get("resources") or {}

@@ -13,6 +13,7 @@ from copyhold.apis.meta import Key, Manifest, Ref
 from copyhold.apis.problems import Blocked, Invalid, Problem
 from copyhold.apis.reasons import Reason
 from copyhold.apis.stakater.v2template import KIND, TemplateSpec
+from copyhold.apis.status_format import OldBehaviour, keeps
 from copyhold.manager.reconcile.planning.plan_context import PlanContext
 from copyhold.manager.reconcile.rendering.rendered import RenderedInstance, ResolvedParameter
 from copyhold.manager.reconcile.rendering.sources import Inputs
@@ -26,8 +27,6 @@ from copyhold.policy.stakater.v2lineage import Ancestry
 from copyhold.policy.stakater.v2parameters import check, fallback, resolve
 from copyhold.policy.stakater.v2targets import check_confined, check_output, check_target, may_be_confined
 from copyhold.policy.tenancy import Unit, labels_of
-from copyhold.policy.upgrade.instances import v2_kept_for
-from copyhold.policy.upgrade.templates import stays_closed
 from copyhold.policy.withheld import withhold
 
 
@@ -53,10 +52,11 @@ async def _render_unit(
         template, spec = _template(plan_ctx, instance.template)
         labels = labels_of(plan_ctx.tenancy.namespaces.get(unit.namespace) or {"metadata": {}})
         targets = spec.target_namespaces
-        if targets is not None and stays_closed(template):
+        if targets is not None and keeps(template, OldBehaviour.ALLOWS_NO_NAMESPACE):
             targets = targets.model_copy(update={"explicit": None})
         check_target(targets, instance.template, unit.namespace, labels)
-        reader = ValueReader(inputs, unit.namespace, plan_ctx.reserved, nested=bool(v2_kept_for(inputs.parent, template)))
+        nested = keeps(inputs.parent.object, OldBehaviour.NESTS_LISTS, template)
+        reader = ValueReader(inputs, unit.namespace, plan_ctx.reserved, nested=nested)
         check(spec.parameters, instance.parameters, f"{instance.template.namespace}/{instance.template.name}")
         own = await reader.as_account(instance.reader, plan_ctx.accounts) if instance.reader else reader
         with own.inputs.step(plan_ctx.budget):

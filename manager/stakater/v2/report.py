@@ -6,6 +6,7 @@ from typing import Any
 
 from copyhold.apis.meta import Manifest, text_at
 from copyhold.apis.stakater.v2status import MATCHED_MAX
+from copyhold.apis.status_format import OldBehaviour, keeps
 from copyhold.manager.reconcile.rendering.rendered import RenderedInstance, ResolvedParameter
 from copyhold.manager.reconcile.reporting.status import next_parents
 from copyhold.manager.reconcile.state import ParentState
@@ -13,7 +14,11 @@ from copyhold.manager.stakater.generated.report import rendering_fields, warning
 from copyhold.manager.stakater.v2.outputs import OutputValues
 from copyhold.policy.stakater.outputs import text
 from copyhold.policy.stakater.v2status import Stage, Summary, build_conditions, phase_of, rendered_resources, skipped_hooks
-from copyhold.policy.upgrade.instances import KEPT_FOR, OLD_LISTS, v2_kept_for
+
+OLD_LISTS = (
+    "parameters that list objects have the values of release 0.1.0, in which jsonPath .items is a list inside a list:"
+    " the next edit of the Template or the instance ends that, so remove workarounds such as `index .parameters.x 0` with it"
+)
 
 
 def build_status(
@@ -33,13 +38,12 @@ def build_status(
         "outputs": before.get("outputs"),
         "outputsObservedAt": before.get("outputsObservedAt"),
         "heirs": next_parents(state.records) or None,
-        KEPT_FOR: v2_kept_for(state.parent, made.template if made is not None else None),
     }
     if made is not None:
         status["resolvedParameters"] = resolved_parameters(made)
         status["resolvedTemplateRef"] = _reference(made.template)
     notes = _fallbacks(status["resolvedParameters"] or ()) if made is not None or summary.failure is None else []
-    if made is not None and status[KEPT_FOR]:
+    if made is not None and keeps(state.parent.object, OldBehaviour.NESTS_LISTS, made.template):
         notes.append(OLD_LISTS)
     if made is not None or summary.failure is not None:
         matched = _matched_namespaces(state)

@@ -14,7 +14,7 @@ READY_BY_PHASE: dict[Phase, tuple[str, str, str]] = {
     Phase.CREATED: ("False", Reason.PROGRESSING, "request is being prepared"),
     Phase.REQUESTED: ("True", Reason.SUCCEEDED, "rendered resources are ready for review"),
     Phase.PENDING: ("True", Reason.SUCCEEDED, "rendered resources are ready for review"),
-    Phase.DENIED: ("False", Phase.DENIED, "request was denied"),
+    Phase.DENIED: ("False", Phase.DENIED, "the request was denied"),
     Phase.APPROVED: ("True", Reason.SUCCEEDED, "rendered resources are ready for activation"),
     Phase.ACTIVE: ("True", Reason.SUCCEEDED, "managed resources are ready"),
     Phase.FAILED: ("False", Reason.FAILED, "request failed and may be retried or expired"),

@@ -13,7 +13,6 @@ from copyhold.policy.permits.approval.actors import requester_of, same
 from copyhold.policy.permits.audit.trail import end_entry
 from copyhold.policy.permits.errors import Refused
 from copyhold.policy.plan.messages.failures import some
-from copyhold.policy.upgrade.follow_ups import has_started_unlinked
 
 OVERLAP = timedelta(minutes=5)
 """How long before its start a follow-up is activated. A restart of the controller in that time causes no gap."""
@@ -96,8 +95,12 @@ def ended_early(request: Manifest, extended: Manifest | None, now: datetime) -> 
 
 
 def extended_name(status: Manifest) -> str:
-    """The name of the permit whose early end also ends this one. Empty if there is none, or if this one has ended."""
-    if status.get("phase") in (Phase.EXPIRED, Phase.DENIED) or has_started_unlinked(status):
+    """The name of the permit whose early end also ends this one. Empty if there is none, or if this one has ended.
+
+    A follow-up that has started without `extendedUid` keeps its data until its own end.
+    """
+    is_unlinked = bool(status.get("active")) and "extendedUid" not in status["active"]
+    if status.get("phase") in (Phase.EXPIRED, Phase.DENIED) or is_unlinked:
         return ""
     return text_at(status, "request", "extends")
 

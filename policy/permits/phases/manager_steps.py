@@ -19,6 +19,7 @@ from copyhold.policy.permits.phases.schedule import (
     ENDED,
     KEEP_DENIED,
     active_of,
+    is_kept_denial,
     kept_until,
     phase_of,
     rules_of,
@@ -30,7 +31,6 @@ from copyhold.policy.permits.phases.transition import Transition
 from copyhold.policy.permits.reasons import TransitionReason
 from copyhold.policy.permits.revocation.sessions import session_warning
 from copyhold.policy.permits.revocation.untraceable import untraceable_note
-from copyhold.policy.upgrade.permits import is_kept_denial
 
 AFTER_A_FIX = "after a fix in the cluster, run `copyhold permit retry`; after a fix of the template, request a new permit"
 """A retry uses the stored snapshot."""

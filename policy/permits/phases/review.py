@@ -13,14 +13,13 @@ from copyhold.policy.permits.approval.approvals import required_approvals
 from copyhold.policy.permits.approval.template_edits import is_edited, with_review
 from copyhold.policy.permits.approval.terms import check_approval, check_comment, counting, quorum
 from copyhold.policy.permits.errors import Refused
-from copyhold.policy.permits.phases.conditions import enter_phase, with_ready
+from copyhold.policy.permits.phases.conditions import enter_phase
 from copyhold.policy.permits.phases.request import UserRequest, illegal, unsupported
 from copyhold.policy.permits.phases.schedule import UNDECIDED, deadline, rules_of
 from copyhold.policy.permits.phases.snapshot import Snapshot
 from copyhold.policy.permits.phases.status_patch import adjust
 from copyhold.policy.permits.phases.transition import StatusChange, Transition
 from copyhold.policy.permits.reasons import NOT_APPROVABLE, TransitionReason
-from copyhold.policy.upgrade.permits import is_kept_denial
 
 _CLEARED = "earlier approvals do not count, because they are too old or for another digest, or the template was changed"
 
@@ -120,6 +119,4 @@ def deny(ask: UserRequest) -> StatusChange:
         review["message"] = ask.wish.message
     step = Transition(Phase.DENIED, ask.actor, TransitionReason.DENIED, ask.wish.message)
     status = enter_phase(ask.status | {"review": review}, Phase.DENIED, ask.now)
-    if is_kept_denial(ask.permit | {"status": status}):  # only the request is old, so the usual retention applies
-        status = with_ready(status, ask.now, "False", Phase.DENIED, "the request was denied")
     return StatusChange(status, step)

@@ -29,7 +29,7 @@ from copyhold.policy.delays import exponential
 from copyhold.policy.kube.timestamps import EARLIEST, later, parse_time
 from copyhold.policy.permits.phases.extension import OVERLAP
 from copyhold.policy.permits.reasons import NOT_APPROVABLE, TransitionReason
-from copyhold.policy.upgrade.permits import is_kept_denial
+from copyhold.policy.upgrade.permits import is_kept_denial as is_kept_denial
 
 _VALID_FOR = Approvals().valid_for
 

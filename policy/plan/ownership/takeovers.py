@@ -4,15 +4,26 @@ from collections.abc import Iterator, Mapping
 
 from copyhold.apis.intent import Creation
 from copyhold.apis.meta import Key
-from copyhold.apis.record import MESSAGE_LIMIT
+from copyhold.apis.record import MESSAGE_LIMIT, Record
 from copyhold.policy.kube.conditions import cut
 from copyhold.policy.kube.contents import has_values
 from copyhold.policy.plan.decision import Item
 from copyhold.policy.plan.messages.failures import some
 from copyhold.policy.ssa.ownership import Live
 from copyhold.policy.ssa.take_over import HELM_RELEASE
-from copyhold.policy.ssa.writers import HELM, Writer
-from copyhold.policy.upgrade.takeovers import may_be_taken, unfinished_roles
+from copyhold.policy.ssa.writers import HELM, Role, Writer
+
+
+def _may_be_taken(record: Record | None) -> bool:
+    """Whether the policy allowed a takeover, and the record does not rule one out."""
+    return record is not None and record.policy.creation is Creation.TAKE_OVER and not record.original
+
+
+def unfinished_roles(record: Record | None, taken_from: str) -> tuple[Role, ...]:
+    """The roles of the clients whose fields a takeover has yet to inherit. There are none after a complete takeover."""
+    if taken_from:
+        return ()
+    return (Role.CREATOR, Role.TOOL) if _may_be_taken(record) else (Role.CREATOR,)
 
 
 def unfinished(item: Item, live: Live) -> list[Writer]:
@@ -24,7 +35,7 @@ def unfinished(item: Item, live: Live) -> list[Writer]:
 def was_taken(item: Item) -> bool:
     """Whether the object existed before Copyhold, or may have."""
     live = item.live
-    return live is not None and bool(live.taken_from or may_be_taken(item.record) or unfinished(item, live))
+    return live is not None and bool(live.taken_from or _may_be_taken(item.record) or unfinished(item, live))
 
 
 def has_older_values(key: Key, live: Live) -> bool:
@@ -58,7 +69,7 @@ def _notes(item: Item, live: Live) -> Iterator[str]:
             yield f"field manager {writer.name!r} has leftover fields from before the takeover ({fields}): {remedy}"
 
     others = [writer for writer in live.writers if writer.content and writer not in previous]
-    if others and (live.taken_from or previous or may_be_taken(item.record)):
+    if others and (live.taken_from or previous or _may_be_taken(item.record)):
         content = ", ".join(f"{writer.name!r} ({writer.content})" for writer in others)
         yield f"content stays with field manager {content}: if it is unwanted, set policy.protection: Fields and remove it"
 

@@ -10,7 +10,7 @@ from copyhold.apis.record import Record
 from copyhold.policy.plan.decision import Decision, Item, Owner, Verb
 from copyhold.policy.plan.hooks import hooks_of
 from copyhold.policy.plan.ownership.precedence import locks, overridden
-from copyhold.policy.plan.ownership.takeovers import takeover_note, unfinished
+from copyhold.policy.plan.ownership.takeovers import takeover_note, unfinished, unfinished_roles
 from copyhold.policy.ssa.entries import entries_of, own_entry
 from copyhold.policy.ssa.field_sets import Fields, fields_of
 from copyhold.policy.ssa.hand_over import from_parents
@@ -20,7 +20,6 @@ from copyhold.policy.ssa.payload import Desired
 from copyhold.policy.ssa.take_over import TakeOver
 from copyhold.policy.ssa.transfer import Transfer, inherited, rendered
 from copyhold.policy.ssa.writers import applied_by_parents, writers_of
-from copyhold.policy.upgrade.takeovers import unfinished_roles
 
 
 def may_inherit(decision: Decision, owner: Owner) -> bool:

@@ -9,7 +9,9 @@ from copyhold.policy.ssa.masking import is_secret
 from copyhold.policy.ssa.paths import FieldPath
 from copyhold.policy.stakater.generated.fields import Objects, RenderedObject
 from copyhold.policy.stakater.generated.values import Path
-from copyhold.policy.upgrade.renderings import STORED
+
+STORED = "renderingStored"
+"""The status field that tells whether a rendering was ever stored. Without it, that is unknown."""
 
 MAX_NAMED = 5
 """The number of fields that a warning names."""
@@ -29,6 +31,14 @@ _MESSAGES = {
         " If this condition stays, check the repository and its credentials"
     ),
 }
+
+
+def may_have_generated(parent: Parent) -> bool:
+    """Whether the applied objects may have generated values, although no rendering is stored for them.
+
+    If not, the template had fixed values until now, and a placeholder such as `changeme` must not become the password.
+    """
+    return parent.status.get(STORED) is not False
 
 
 def stored_field(parent: Parent, stored: list[bool]) -> Manifest:

@@ -353,7 +353,6 @@ def test_report_has_none_of_the_inventory_fields() -> None:
         "pruned",
         "summary",
         "appliedSpec",
-        "stalledAtUpgrade",
         "lastHandledReconcileAt",
     }
 

@@ -5,8 +5,7 @@ from dataclasses import replace
 import pytest
 
 from copyhold.policy.plan.ownership.takeovers import unfinished, was_taken
-from copyhold.policy.ssa.writers import Writer
-from copyhold.policy.upgrade.takeovers import Role
+from copyhold.policy.ssa.writers import Role, Writer
 from tests.support.build import hold, item, live, record, want
 
 TAKING = want(creation="TakeOver")

@@ -7,8 +7,7 @@ from copyhold.policy.ssa.entries import own_entry
 from copyhold.policy.ssa.fields import steps
 from copyhold.policy.ssa.take_over import TakeOver
 from copyhold.policy.ssa.transfer import inherited, transfer_patch
-from copyhold.policy.ssa.writers import role_of, writers_of
-from copyhold.policy.upgrade.takeovers import Role
+from copyhold.policy.ssa.writers import Role, role_of, writers_of
 from tests.support.build import MANAGER, applied
 from tests.support.policy.take_over import SECRET, fields, owned, stored, wanting, wrote
 

@@ -7,8 +7,9 @@ import pytest
 from copyhold.apis.kind import Parent
 from copyhold.apis.optional_kinds import LEGACY_GROUP_INSTANCE, V1_CLUSTER_INSTANCE
 from copyhold.policy.findings.exclusions import group_exclusions
+from copyhold.policy.plan.old_scope import closed_system_namespaces
 from copyhold.policy.tenancy import select, serves, tenancy
-from copyhold.policy.upgrade.parents import closed_system_namespaces
+from copyhold.policy.upgrade.migrate import migrate
 
 LABELS = {"kube-logging": {"logs": "yes"}, "kube-system": {}, "kube-own": {"logs": "yes"}, "web": {"logs": "yes"}}
 WORLD = tenancy([], [{"metadata": {"name": name, "labels": labels}} for name, labels in LABELS.items()])
@@ -40,12 +41,14 @@ def expressions(*operators: str) -> dict[str, Any]:
         pytest.param({}, UPGRADED, "web", "", id="upgraded and empty"),
         pytest.param(LOGS, {"observedGeneration": 1}, "kube-logging web", "", id="edited"),
         pytest.param(LOGS, UPGRADED | {"addsSystemNamespaces": True}, "kube-logging web", "", id="reconciled"),
+        pytest.param(LOGS, UPGRADED | {"format": 8}, "kube-logging web", "", id="today's format"),
         pytest.param({}, {"observedGeneration": 1, "addsSystemNamespaces": True}, "web", "", id="edited to empty"),
     ],
 )
 def test_the_selector_and_the_status_decide(kind: Any, selector: Any, status: Any, served: str, closed: str) -> None:
     manifest = {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": {"name": "logs", "generation": 2}}
-    intent = Parent(kind, manifest | {"spec": {"template": "logs", "selector": selector}, "status": status}).intent()
+    manifest |= {"spec": {"template": "logs", "selector": selector}, "status": status}
+    intent = Parent(kind, migrate(kind.group, manifest)).intent()
     units = select(intent, WORLD, reserved=RESERVED).units
     assert [name for name, unit in units.items() if serves(intent.groups[0], unit, WORLD)] == served.split()
     assert closed_system_namespaces(intent, WORLD, RESERVED) == closed.split()

@@ -5,14 +5,20 @@ import pytest
 from copyhold.apis.kind import Parent
 from copyhold.apis.reasons import Reason
 from copyhold.manager.controller.cache import Cache
+from copyhold.policy.plan.old_scope import kept_departures
 from copyhold.policy.tenancy import Tenancy
-from copyhold.policy.upgrade.parents import kept_departures
+from copyhold.policy.upgrade.migrate import migrate
 from tests.support.build import OTHER, parent, record, want
 from tests.support.stage import config_map, group
 
 
+def with_status(stored, **fields):
+    status = {"observedGeneration": stored.generation} | fields
+    return Parent(stored.kind, migrate(stored.kind.group, stored.object | {"status": status}))
+
+
 def reconciled(stored, status, world, *, left):
-    blocked = parent(status={"observedGeneration": 1, "summary": ""} | status)
+    blocked = with_status(parent(), summary="", **status)
     return kept_departures(blocked, blocked.intent(), {stored.key: stored}, world, lambda _: left).get(stored.key, stored)
 
 
@@ -41,14 +47,12 @@ WAITING = ready("False", "DependencyNotReady") | {"stalledAtUpgrade": False}
         pytest.param({"stalledAtUpgrade": True}, True, id="after the upgrade"),
         pytest.param(ready("True", "Succeeded") | {"stalledAtUpgrade": True}, False, id="Ready since the upgrade"),
         pytest.param(WAITING | {"failures": [{"reason": "DependencyNotReady"}]}, False, id="the wait began later"),
+        pytest.param({"format": 8}, False, id="today's format"),
         pytest.param({"stalledAtUpgrade": False}, False, id="not stalled"),
         pytest.param(WAITING | {"observedGeneration": 0}, False, id="edited"),
     ],
 )
 def test_a_parent_that_waited_for_a_dependency_at_the_upgrade_waits_until_it_is_ready_or_edited(status, waits):
-    def with_status(stored, **fields):
-        return Parent(stored.kind, stored.object | {"status": {"observedGeneration": stored.generation} | fields})
-
     first = with_status(parent("first", uid=OTHER), conditions=[{"type": "ItemsNotReady", "status": "True"}])
     second = with_status(parent(spec={"dependsOn": [{"name": "first"}], "resources": [group(config_map("x"))]}), **status)
     _, satisfied = Cache(parents={each.uid: each for each in (first, second)}).dependencies(second)

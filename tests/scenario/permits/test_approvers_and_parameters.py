@@ -59,7 +59,7 @@ def test_manual_denial_creates_nothing_and_is_final(permits: Permits) -> None:
     found = denied["status"]["review"]
     assert (found["verdict"], found["message"], found["reviewer"]["name"]) == ("Denied", "not today", permits.bob)
     assert steps(denied)[-1] == ("Denied", "DeniedByReviewer")
-    assert denied["status"]["conditions"][0]["message"] == "request was denied"
+    assert denied["status"]["conditions"][0]["message"] == "the request was denied"
     carol = permits.reviewer("carol")
     message = permits.patch(permit, by=carol, phase="Approved").expect(422).message
     assert "invalid ResourcePermit transition: cannot approve a denied request" in message

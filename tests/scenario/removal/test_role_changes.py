@@ -76,7 +76,7 @@ def test_a_parent_that_was_stalled_at_the_upgrade_waits_for_its_next_edit(stage)
     stalled = dict(stage.condition(parent), status="False", reason="Invalid")
     manager.stop()
     generation = stage.edit(parent, resources=[group(ADMIN)])["metadata"]["generation"]
-    status = {"stalledAtUpgrade": None, "observedGeneration": generation, "conditions": [stalled]}
+    status = {"format": None, "observedGeneration": generation, "conditions": [stalled]}
     stage.api.merge_patch(parent, {"status": status}, subresource="status").expect(200)
 
     manager.start()

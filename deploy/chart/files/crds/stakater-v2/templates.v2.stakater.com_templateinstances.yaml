@@ -208,19 +208,38 @@ spec:
           status:
             description: The observed state of the instance.
             type: object
+            x-kubernetes-preserve-unknown-fields: true
             properties:
+              format:
+                description: The version of the format of this status.
+                type: integer
+                format: int64
+              waitsForEdit:
+                description: The behaviours that the object has kept since an upgrade. Each one ends with the next edit of
+                  `spec`, or earlier.
+                type: array
+                items:
+                  description: A behaviour that the object has kept since an upgrade.
+                  type: object
+                  required:
+                  - behaviour
+                  - generation
+                  properties:
+                    behaviour:
+                      description: The name of the behaviour, which the upgrade guide explains.
+                      type: string
+                    generation:
+                      description: The behaviour ends when `metadata.generation` differs from this.
+                      type: integer
+                      format: int64
+                    templateGeneration:
+                      description: The behaviour also ends when the generation of the instance's Template differs from this.
+                      type: integer
+                      format: int64
               observedGeneration:
                 description: The `metadata.generation` that was last reconciled.
                 type: integer
                 format: int64
-              keptFor:
-                description: The generations of the Template and the instance for which Copyhold keeps what an earlier release
-                  applied.
-                type: string
-              offlineFor:
-                description: The generations of the Template and the instance for which a chart is rendered without the cluster,
-                  as before 0.4.0.
-                type: string
               renderingStored:
                 description: Whether Copyhold has stored a rendering of this instance, to keep its generated values.
                 type: boolean

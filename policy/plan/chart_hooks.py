@@ -1,4 +1,4 @@
-"""Keeps the objects that release 0.1.0 created from Helm hooks, now that v2 instances do not apply hooks."""
+"""Keeps a target that has become a Helm hook, because v2 instances do not apply hooks."""
 
 from collections.abc import Iterable
 
