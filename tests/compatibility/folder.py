@@ -99,6 +99,9 @@ def run_permit(kubeconfig: Path, *words: str, user: str = "bob") -> str:
 REWRITTEN = ("fields", "lastApply", "digest")
 """What changes in an inventory when its targets gain the origin annotation."""
 
+CONVERTED = ("stalledAtUpgrade", "keptFor", "offlineFor", "addsSystemNamespaces")
+"""The fields that `status.waitsForEdit` replaces."""
+
 
 def name(manifest: Manifest) -> str:
     """`Kind namespace/name`."""
@@ -138,7 +141,15 @@ def _same(stored: Manifest, live: Manifest) -> bool:
     if stored["kind"] == "ResourcePermit" and status and "processedItems" in status:  # the payload of a binding gains its owner
         items = [each | {"payload": None} if each["kind"] == "RoleBinding" else each for each in status["processedItems"]]
         status = status | {"processedItems": items}
-    return content(stored) == content(live) and _contains(live.get("status"), status)
+    if status and "rollout" in status:
+        status = status | {"rollout": _flat(status["rollout"])}
+        live = live | {"status": live["status"] | {"rollout": _flat(live["status"]["rollout"])}}
+    kept = status and {key: value for key, value in status.items() if key not in CONVERTED}
+    return content(stored) == content(live) and _contains(live.get("status"), kept)
+
+
+def _flat(rollout: Manifest) -> Manifest:
+    return rollout | rollout.get("internal", {}) | {"internal": None}
 
 
 def has_timer(target: Manifest) -> bool:

@@ -143,7 +143,7 @@ def unusable_template(site: Site) -> None:
 def blocked_revocation(site: Site) -> None:
     namespace = permit_namespace(site.place, "1h")
     name = site.permit(namespace, "Active")
-    site.replica.proxy.refuse(lambda sent: sent.writes and "/rolebindings/" in sent.path)
+    site.replica.proxy.refuse(lambda sent: sent.writes and ("/rolebindings/" in sent.path or "/jobs/" in sent.path))
     site.run("permit", "expire", name, "-n", namespace)
 
 

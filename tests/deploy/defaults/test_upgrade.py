@@ -5,6 +5,7 @@ from base64 import b64decode
 
 import pytest
 
+from copyhold.apis.meta import PROMOTE_ROLLOUT
 from tests.scenario.removal.manifests import claim
 from tests.support.api import eventually, ref
 from tests.support.deploy.access import MANAGER, NAMESPACE, may
@@ -13,7 +14,7 @@ from tests.support.docs.production import installed_controller
 from tests.support.embedded import beside
 from tests.support.helm import Helm
 from tests.support.process import ROOT
-from tests.support.stage import VERSION, group
+from tests.support.stage import VERSION, config_map, group
 
 pytestmark = pytest.mark.soak
 
@@ -112,3 +113,44 @@ def test_parents_keep_their_targets_and_go_on(realserver, helm, release, tmp_pat
             eventually(lambda: waits_for_confirmation(site, parent))
         after = [api.get(each).expect(200).body["metadata"] for each in (copy, data)]
         assert [(each["uid"], each.get("deletionTimestamp")) for each in after] == [(each["uid"], None) for each in before]
+
+
+def test_a_rollout_that_waits_for_its_promotion_continues(realserver, helm, release, tmp_path):
+    way, spaces = "default values", ("first", "last")
+    for name in ("old", "new"):
+        (tmp_path / name).mkdir()
+    with beside(realserver) as own, Installation.of(own.access, tmp_path) as site:
+        api, helm = site.api, Helm(helm.program, tmp_path, own.access.kubeconfig(tmp_path / "administrator"))
+
+        def versions():
+            return [api.get(config_map("app", namespace=space)).expect(200).body["data"]["v"] for space in spaces]
+
+        def rollout():
+            return api.get(parent).expect(200).body["status"]["rollout"]
+
+        install(site, helm, way, release / "deploy")
+        with installed_controller(own.access, api, tmp_path / "old", release):
+            for space in spaces:
+                site.tenant(space, space)
+            site.kubectl("create serviceaccount app -n copyhold-accounts")
+            site.kubectl("create clusterrolebinding app --clusterrole cluster-admin --serviceaccount copyhold-accounts:app")
+            first, last = (
+                {"name": space, "selector": {"matchLabels": {"kubernetes.io/metadata.name": space}}} for space in spaces
+            )
+            spec = {
+                "serviceAccount": {"namespace": "copyhold-accounts", "name": "app"},
+                "rollout": {"stages": [first, last | {"promotion": "Manual"}]},
+                "resources": [group(config_map("app", {"v": "1"}))],
+            }
+            parent = site.ready(api.create(ref(VERSION, "GlobalTenantResource", "app") | {"spec": spec}).expect(201).body)
+            api.merge_patch(parent, {"spec": {"resources": [group(config_map("app", {"v": "2"}))]}}).expect(200)
+            before = eventually(lambda: (now := rollout()).get("waitingFor") == "Promotion" and now)
+
+        upgrade(site, helm, way)
+        with installed_controller(own.access, api, tmp_path / "new"):
+            after = eventually(lambda: "internal" in (now := rollout()) and now, timeout=60)
+            internal = after.pop("internal")
+            assert (after | internal, after.keys() & internal.keys(), versions()) == (before, set(), ["2", "1"])
+            api.merge_patch(parent, {"metadata": {"annotations": {PROMOTE_ROLLOUT: before["promotion"]}}}).expect(200)
+            eventually(lambda: rollout()["phase"] == "Complete")
+            assert versions() == ["2", "2"]

@@ -6,10 +6,11 @@ from datetime import timedelta
 import pytest
 
 from copyhold.apis.intent import Stage
-from copyhold.apis.meta import PAUSE_ROLLOUT, RESUME_ROLLOUT
+from copyhold.apis.meta import GROUP, PAUSE_ROLLOUT, RESUME_ROLLOUT
 from copyhold.apis.record import SHARED
 from copyhold.policy.rollout.advance import SETTLE, Evidence, advance, next_check
 from copyhold.policy.rollout.progress import Phase, Progress, Requests
+from copyhold.policy.upgrade.migrate import migrate
 from tests.policy.rollout.world import CANARY, PLAIN, STAGED, START, World, edited, selecting
 from tests.support.policy.rollout_steps import ALL, FIRST_WAVE, fleet, second_wave, step
 
@@ -127,7 +128,7 @@ def test_a_failed_read_delays_the_next_wave_but_not_for_another_interval():
 def test_timeout_of_a_wave_stored_by_release_0_2_0_continues():
     """That release stored no `unhealthy` field."""
     stored = {"phase": "Progressing", "wave": 1, "current": ["z"], "pending": ["a"], "appliedAt": "2025-12-31T23:51:00.900Z"}
-    before = Progress.of({"rollout": stored})
+    before = Progress.of(migrate(GROUP, {"kind": "TenantResource", "metadata": {}, "status": {"rollout": stored}})["status"])
     assert [step(before, seconds, awaited="z").phase for seconds in (59, 60)] == [Phase.PROGRESSING, Phase.HALTED]
 
 

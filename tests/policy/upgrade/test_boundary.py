@@ -6,11 +6,9 @@ from tests.compatibility.recordings import HERE, ROOT
 
 EXCEPTIONS = {
     # Texts that users read.
-    "apis/copyhold/status.py": "the description of a CRD field",
-    "apis/stakater/status.py": "the descriptions of CRD fields",
-    "apis/stakater/v2status.py": "the descriptions of CRD fields",
+    "apis/stakater/status.py": "the description of a CRD field",
     "apis/reasons.py": "the meanings of two reasons",
-    "manager/reconcile/reporting/report.py": "a message",
+    "manager/stakater/v2/report.py": "a message",
     "policy/findings/upgrade.py": "a message",
     "policy/permits/phases/conditions.py": "a message",
     "policy/permits/revocation/leftovers.py": "a message",

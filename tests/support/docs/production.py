@@ -41,7 +41,7 @@ def production_cluster(
 @contextmanager
 def installed_controller(access: Access, api: Api, folder: Path, source: Path = ROOT) -> Iterator[None]:
     """Run the installed Deployment as a process within the block, with the code of the checkout `source`."""
-    eventually(lambda: [api.list(kind.api_version, kind.kind).expect(200) for kind in kinds()])
+    eventually(lambda: [api.list(kind.api_version, kind.kind).expect(200) for kind in kinds() if kind.required])
     pod = api.get(ref("apps/v1", "Deployment", "copyhold", NAMESPACE)).expect(200).body["spec"]["template"]["spec"]
     # No Pod runs behind the Service.
     pod["containers"][0]["args"] = [word for word in pod["containers"][0]["args"] if not word.startswith("--admission")]
