@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import secrets
 from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any
@@ -31,6 +32,12 @@ ROLE_REMEDY = (
 
 MAX_NAMESPACES = 50
 """If a user may not list a kind cluster-wide, each namespace is tried instead, up to this number of namespaces."""
+
+_ATTEMPT = "attempt"
+"""A random field in the annotation. The webhook is called only for a new value, and an unsigned one may be stored already.
+
+The webhook must not sign an unchanged value, because another user may have written it. Its signed request omits this field.
+"""
 
 
 @value_class
@@ -173,7 +180,7 @@ async def ask(connection: Session, name: str, phase: Phase, **given: Mapping[str
 async def ask_by_annotation(connection: Session, name: str, status: Manifest) -> Manifest:
     """Request a transition that the controller records later. Raises Blocked if the webhook did not sign the request."""
     permit = await _write_annotation(connection, connection.namespace, name, status)
-    if (permit["metadata"].get("annotations") or {}).get(resourcepermit.TRANSITION) == json.dumps(status):
+    if _ATTEMPT in json.loads((permit["metadata"].get("annotations") or {}).get(resourcepermit.TRANSITION, "{}")):
         raise _not_admitted(permit, f"the annotation {resourcepermit.TRANSITION}")
     return permit
 
@@ -247,7 +254,8 @@ async def _write_status(connection: Session, namespace: str, name: str, status: 
 async def _write_annotation(
     connection: Session, namespace: str, name: str, status: Manifest, *, dry_run: bool = False
 ) -> Manifest:
-    kind, patch = await resource(connection), {"metadata": {"annotations": {resourcepermit.TRANSITION: json.dumps(status)}}}
+    value = json.dumps(status | {_ATTEMPT: secrets.token_hex(8)})
+    kind, patch = await resource(connection), {"metadata": {"annotations": {resourcepermit.TRANSITION: value}}}
     return await connection.cluster.merge_patch(kind, namespace, name, patch, manager=MANAGER, dry_run=dry_run)
 
 

@@ -177,6 +177,7 @@ class FakeCluster:
     refuse_create: Problem | None = None
     forbidden: tuple[str, ...] = ()  # the subresources that RBAC does not let the user patch; "" is the permit itself
     forbidden_writes: int = 0
+    refused_gets: int = 0
     controller: Callable[[Manifest, Manifest], Sequence[Manifest]] = lambda _annotated, changed: [changed]
     watched_since: str | None = None
 
@@ -207,6 +208,7 @@ class FakeCluster:
 
     async def get(self, resource: Resource, namespace: str, name: str, **_: Any) -> Manifest | None:
         if resource.kind in self.refused:
+            self.refused_gets += 1
             raise self.refused[resource.kind]
         return copy.deepcopy(self._find(resource, namespace, name))
 
@@ -237,10 +239,10 @@ class FakeCluster:
         if resource.kind == "SelfSubjectAccessReview":
             if resource.kind in self.refused:
                 raise self.refused[resource.kind]
-            return {
-                **manifest,
-                "status": {"allowed": manifest["spec"]["resourceAttributes"]["subresource"] not in self.forbidden},
-            }
+            asked = manifest["spec"]["resourceAttributes"]
+            unreadable = [f"{kind.lower()}s" for kind, error in self.refused.items() if isinstance(error, Forbidden)]
+            denied = asked["subresource"] in self.forbidden if asked["verb"] == "patch" else asked["resource"] in unreadable
+            return {**manifest, "status": {"allowed": not denied}}
         metadata = {**manifest["metadata"]}
         if self.refuse_create is not None:
             raise self.refuse_create
@@ -279,8 +281,10 @@ class FakeCluster:
             raise problem(request, 404, _status(404, f'resourcepermits.copyhold.dev "{name}" not found'))
         asked = patch["status"] if subresource else orjson.loads(patch["metadata"]["annotations"][TRANSITION])
         wanted = _merged(found.get("status") or {}, asked)
-        if not self.admission:
-            return dict(_merged(found, patch))
+        # The webhook is not called for an unchanged annotation.
+        if not self.admission or (not subresource and _merged(found, patch) == found):
+            found.update({} if dry_run else _merged(found, patch))
+            return copy.deepcopy(found)
         actor = {"name": self.user, "type": "User", "groups": list(self.groups)}
         try:
             change = apply_request(found, wanted, actor, NOW)

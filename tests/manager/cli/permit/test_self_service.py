@@ -240,6 +240,15 @@ def test_a_transition_falls_back_to_the_annotation(opened: Open, one: Manifest, 
     assert cluster.forbidden_writes == 0
 
 
+@pytest.mark.parametrize("words", [["expire"], ["deny"], ["approve", "--yes"]], ids=" ".join)
+def test_a_transition_can_be_repeated_after_the_webhook_was_absent(opened: Open, words: list[str]) -> None:
+    cluster = opened(requested(), keys(), forbidden=("status",), admission=False)
+    assert "then try again" in call(*words, "incident-1042").stderr
+    cluster.admission = True
+    result = call(*words, "incident-1042")
+    assert (result.exit_code, result.stderr) == (0, "")
+
+
 @pytest.mark.parametrize("forbidden", [("",), ("status",)])
 def test_a_permit_is_ended_although_access_reviews_fail(opened: Open, forbidden: tuple[str, ...]) -> None:
     opened(active(), forbidden=forbidden, refused={"SelfSubjectAccessReview": Forbidden("no reviews")})
