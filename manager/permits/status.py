@@ -8,7 +8,7 @@ from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.meta import Manifest
 from copyhold.apis.reasons import Reason
 from copyhold.policy.kube.conditions import ready_of
-from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.kube.timestamps import parse_time, span
 from copyhold.policy.permits.approval.actors import same
 from copyhold.policy.permits.approval.approvals import required_approvals
 from copyhold.policy.permits.phases.schedule import UNDECIDED, deadline, holds, rules_of
@@ -115,17 +115,6 @@ def is_recent(permit: Manifest, seconds: float, now: datetime) -> bool:
 
 
 # Times.
-
-
-def span(length: timedelta) -> str:
-    """Format a duration with its two largest units, such as `29m58s`."""
-    left = max(int(length.total_seconds()), 0)
-    parts = []
-    for size, letter in ((86400, "d"), (3600, "h"), (60, "m"), (1, "s")):
-        count, left = divmod(left, size)
-        parts.append((count, letter))
-    first = next((index for index, (count, _) in enumerate(parts) if count), len(parts) - 1)
-    return "".join(f"{count}{letter}" for count, letter in parts[first : first + 2] if count) or "0s"
 
 
 def phase_end(permit: Manifest, now: datetime) -> datetime | None:

@@ -1,4 +1,4 @@
-"""Parses and formats Kubernetes timestamps: RFC 3339, UTC, whole seconds."""
+"""Parses and formats Kubernetes timestamps: RFC 3339, UTC, whole seconds. Also formats the time between two."""
 
 import re
 from datetime import UTC, datetime, timedelta
@@ -37,3 +37,14 @@ def later(at: datetime, seconds: float) -> datetime:
         return at + timedelta(seconds=seconds)
     except OverflowError:
         return LATEST
+
+
+def span(length: timedelta) -> str:
+    """Format a duration with its two largest units, such as `29m58s`."""
+    left = max(int(length.total_seconds()), 0)
+    parts = []
+    for size, letter in ((86400, "d"), (3600, "h"), (60, "m"), (1, "s")):
+        count, left = divmod(left, size)
+        parts.append((count, letter))
+    first = next((index for index, (count, _) in enumerate(parts) if count), len(parts) - 1)
+    return "".join(f"{count}{letter}" for count, letter in parts[first : first + 2] if count) or "0s"

@@ -17,8 +17,8 @@ from copyhold.manager.client.permits.parameters import format_value
 from copyhold.manager.client.permits.terms import approvers, automatic_and_start
 from copyhold.manager.client.web.remedies import for_browser
 from copyhold.manager.common.yaml_writer import to_yaml
-from copyhold.manager.permits.status import count_approvals, obstacle, phase_end, span, who
-from copyhold.policy.kube.timestamps import format_time
+from copyhold.manager.permits.status import count_approvals, obstacle, phase_end, who
+from copyhold.policy.kube.timestamps import format_time, span
 from copyhold.policy.overview.names import result_name, rollout_name
 from copyhold.policy.permits.audit.ending import ending_of
 from copyhold.policy.permits.audit.excess import excess_of

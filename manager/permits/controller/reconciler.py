@@ -47,7 +47,7 @@ from copyhold.policy.permits.phases.schedule import Action, Due, active_of, due,
 from copyhold.policy.permits.phases.transition import StatusChange, Transition
 from copyhold.policy.permits.phases.waiting import while_waiting
 from copyhold.policy.permits.reasons import TransitionReason
-from copyhold.policy.permits.revocation.outcome import is_open, last_entry, overdue_entry, with_findings
+from copyhold.policy.permits.revocation.outcome import is_open, last_entry, late_entry, overdue_entry, with_findings
 from copyhold.policy.permits.revocation.records import record_of, with_failure
 from copyhold.policy.permits.revocation.remains import needs_search, retry_of, with_search
 from copyhold.policy.tenancy import Tenancy, terminating
@@ -308,12 +308,18 @@ class _Reconcile:
         if not self.state.records:
             return await self._wait(found, now)
         gone = await self._revoke()
-        overdue = overdue_entry(self.status, describe_remaining(self.state.records), now) if self._has_targets() else None
-        if overdue is not None:
-            overdue = await self._with_first_search(overdue)
-        await self._write(self._with_revocation_result(self.status), await self._if_verified(overdue))
+        entry = await self._if_verified(await self._revocation_entry())
+        await self._write(self._with_revocation_result(self.status), entry)
         self._measure_removal(gone)
         return not self.state.records
+
+    async def _revocation_entry(self) -> Transition | None:
+        """The entry that is due after an attempt to revoke, which may have taken long."""
+        now = self.ctx.clock.now()
+        if not self._has_targets():
+            return late_entry(self.status, now)
+        overdue = overdue_entry(self.status, describe_remaining(self.state.records), now)
+        return None if overdue is None else await self._with_first_search(overdue)
 
     async def _with_first_search(self, overdue: Transition) -> Transition:
         """Search already, unless that could delay the retry of a deletion."""

@@ -1,11 +1,10 @@
 """Describes how a permit has ended, and what remains of it, for lists, reports and the console."""
 
-import math
 from typing import NamedTuple
 
 from copyhold.apis.copyhold.permitstatus import ActorType, Phase
 from copyhold.apis.meta import Key, Manifest
-from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.kube.timestamps import parse_time, span
 from copyhold.policy.permits.approval.actors import same
 from copyhold.policy.permits.audit.period import period_of
 from copyhold.policy.permits.phases.schedule import ENDED, UNDECIDED, active_of, holds
@@ -78,7 +77,7 @@ def _lateness(status: Manifest) -> str:
     if not until or not end:
         return "time over" if until else ""
     delay = parse_time(end) - parse_time(until)
-    return f"overdue, revocation confirmed {math.ceil(delay.total_seconds() / 60)}m late" if delay > REVOCATION_GRACE else ""
+    return f"overdue, revocation confirmed {span(delay)} late" if delay > REVOCATION_GRACE else ""
 
 
 def _unrevoked(status: Manifest) -> list[str]:

@@ -3,12 +3,12 @@
 from typing import NamedTuple
 
 from copyhold.apis.meta import Manifest
-from copyhold.policy.permits.phases.schedule import GIVING
+from copyhold.policy.permits.phases.schedule import GIVING, holds
 from copyhold.policy.permits.reasons import TransitionReason
 
 
 class Period(NamedTuple):
-    """`start` is empty if no activation has begun, and `end` is empty until the access has ended."""
+    """`start` is empty if no activation has begun, and `end` is empty until all targets are revoked."""
 
     start: str = ""
     end: str = ""
@@ -22,6 +22,8 @@ def period_of(status: Manifest) -> Period:
             start, end = start or entry["timestamp"], ""
         elif entry["reason"] == TransitionReason.REVOCATION_INCOMPLETE:
             end = ""
+        elif entry["reason"] == TransitionReason.REVOCATION_COMPLETED and start:
+            end = entry["timestamp"]
         elif start and entry["type"] not in GIVING:
             end = end or entry["timestamp"]
-    return Period(start, end)
+    return Period(start, "" if holds(status) else end)  # the entry about a stuck revocation comes only after a second attempt

@@ -7,6 +7,7 @@ from datetime import datetime, timedelta
 
 from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.meta import Manifest
+from copyhold.apis.reasons import Reason
 from copyhold.policy.kube.conditions import ready_of
 from copyhold.policy.kube.timestamps import parse_time
 from copyhold.policy.permits.approval.actors import SYSTEM
@@ -40,6 +41,13 @@ def overdue_entry(status: Manifest, targets: str, now: datetime) -> Transition |
     return _entry(TransitionReason.REVOCATION_INCOMPLETE, f"these targets are not revoked yet: {shorten(targets, 1500, str)}")
 
 
+def late_entry(status: Manifest, now: datetime) -> Transition | None:
+    """The entry for a revocation that has failed at first, and has succeeded too late for the entry of the end to be true."""
+    has_failed = ready_of(status).get("reason") == Reason.REVOCATION_INCOMPLETE
+    is_late = has_failed and _lacks_outcome(status) and now > parse_time(_last(status)["timestamp"]) + REVOCATION_GRACE
+    return _completed() if is_late else None
+
+
 def with_findings(overdue: Transition, objects: list[Manifest]) -> Transition:
     """The entry of a stuck revocation, with the objects that a first search has found. A holder can keep a volume for ever."""
     if not objects:
@@ -63,7 +71,7 @@ def last_entry(status: Manifest, reported: int = 0) -> Transition | None:
         reason = TransitionReason.ACCESS_MAY_REMAIN if has_new_objects else TransitionReason.SEARCH_INCOMPLETE
         return _entry(reason, "; ".join(parts))
     if _last(status).get("reason") == TransitionReason.REVOCATION_INCOMPLETE:
-        return _entry(TransitionReason.REVOCATION_COMPLETED, "all targets are revoked now")
+        return _completed()
     return None
 
 
@@ -84,6 +92,10 @@ def _lacks_outcome(status: Manifest) -> bool:
 def _last(status: Manifest) -> Manifest:
     last: Manifest = (status.get("transitions") or [{}])[-1]
     return last
+
+
+def _completed() -> Transition:
+    return _entry(TransitionReason.REVOCATION_COMPLETED, "all targets are revoked now")
 
 
 def _entry(reason: TransitionReason, message: str) -> Transition:

@@ -6,6 +6,7 @@ import pytest
 
 from copyhold.policy.kube.timestamps import format_time, parse_time
 from copyhold.policy.permits.audit.ending import Ending, ending_of
+from copyhold.policy.permits.audit.period import period_of
 from copyhold.policy.permits.phases import manager_steps
 from copyhold.policy.permits.phases.transition import Transition
 from copyhold.policy.permits.reasons import TransitionReason
@@ -36,7 +37,7 @@ def test_the_end_names_its_cause_and_its_user(life: Life, text: str, by: str) ->
     assert (str(ending), ending.by) == (text, by)
 
 
-@pytest.mark.parametrize(("seconds", "text"), [(10, "ended on time"), (188, "overdue, revocation confirmed 4m late")])
+@pytest.mark.parametrize(("seconds", "text"), [(10, "ended on time"), (86, "overdue, revocation confirmed 1m26s late")])
 def test_a_late_revocation_is_not_called_on_time(seconds: int, text: str) -> None:
     life = by_controller(Life().active(), TransitionReason.EXPIRED)
     life.status["active"]["until"] = format_time(
@@ -59,3 +60,10 @@ def test_an_outcome_does_not_replace_the_end_and_everything_that_remains_is_name
     assert ending_of(life.permit) == Ending(
         "targets not revoked yet, revoked by bob", "bob", "ExpiredByUser", "", remains, ("x",)
     )
+
+
+def test_nothing_is_confirmed_while_a_target_remains() -> None:
+    life = Life().active()
+    life.now += timedelta(minutes=32)
+    by_controller(life, TransitionReason.EXPIRED).status["processedItems"] = [{"kind": "RoleBinding", "name": "readers"}]
+    assert (str(ending_of(life.permit)), period_of(life.status).end) == ("targets not revoked yet, time over", "")

@@ -14,7 +14,8 @@ from copyhold.manager.cli.permit.describe import whole
 from copyhold.manager.cli.permit.table import table
 from copyhold.manager.cli.permit.trail import verdict
 from copyhold.manager.cli.permit.wait import board, story
-from copyhold.manager.permits.status import count_approvals, span, time_left
+from copyhold.manager.permits.status import count_approvals, time_left
+from copyhold.policy.kube.timestamps import span
 from copyhold.policy.permits.phases.transition import Transition
 from tests.manager.cli.permit.fake_cluster import KEY_ID, NOW, PUBLIC, SYSTEM, active, permit, requested, went
 

@@ -90,3 +90,12 @@ async def test_access_ends_even_if_the_expiry_cannot_be_recorded():
     with pytest.raises(Unavailable):
         await scene.reconcile_after(0)
     assert scene.read(BINDING) is None
+
+
+async def test_a_late_retry_records_when_the_access_has_ended():
+    scene = await at_its_end(BINDING)
+    scene.cluster.forbid("delete")
+    await scene.reconcile_after(0)
+    scene.cluster.problems.clear()
+    assert await scene.reconcile_after(60) == (["RevocationCompleted"], "Expired")
+    assert parse_time(scene.permit.parent.status["active"]["ended"]) == scene.now
