@@ -19,6 +19,16 @@ from copyhold.policy.permits.reasons import REQUEST_AGAIN, TransitionReason
 REMAINS_URGENT = timedelta(days=1)
 """After this time, remaining objects are only a note. The search is not repeated, so their deletion cannot end the finding."""
 
+_NOT_REVOKED = (
+    "The permit has ended, but Copyhold has not revoked its access.",
+    "Check that the controller runs, and remove what blocks the deletion of the targets.",
+)
+_NOT_PROCESSED = (
+    "The permit is overdue: the controller has not processed its end, so its access may remain.",
+    "Check that the controller runs, and read its log.",
+)
+"""A timer may have deleted the bindings, which only the controller would report."""
+
 
 def permit_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
     """The findings of the permit's phase, and those of its access."""
@@ -65,11 +75,12 @@ def _phase_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
     elif ending(permit.object, now):
         ended = _ended_at(permit) or created
         if (is_blocked and not is_superseded) or now - ended >= GRACE:
+            summary, remedy = _NOT_REVOKED if ready.get("reason") == Reason.REVOCATION_INCOMPLETE else _NOT_PROCESSED
             yield finding(
                 urgency=Urgency.ACCESS,
                 reason=Reason.REVOCATION_INCOMPLETE,
-                summary="The permit has ended, but Copyhold has not revoked its access.",
-                remedy="Check that the controller runs, and remove what blocks the deletion of the targets.",
+                summary=summary,
+                remedy=remedy,
                 command=_command("show", permit),
                 detail=_overridden_fields(permit) if phase in GIVING else ready.get("message", ""),
                 since=ended,

@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import field, replace
+from datetime import datetime
 from functools import cache
 
 from copyhold.apis.meta import Manifest
@@ -23,6 +24,7 @@ class Sources:
     gaps: tuple[str, ...] = ()
     keys: Mapping[str, bytes] = field(default_factory=dict)
     unverified: str = ""  # why there are no keys
+    now: datetime | None = None  # the time of the API server, unless the permits are from exports
 
 
 async def read_sources(
@@ -62,7 +64,8 @@ async def _from_cluster(access: Access, *, everywhere: bool) -> Sources:
                 raise
             permits, gaps = await client.list_permits(connection, everywhere=False), [OTHER_NAMESPACES]
         recorded, gap = await records.recorded_permits(connection)
-        return Sources(records.with_records(permits, recorded), connection.namespace, tuple(filter(None, [*gaps, gap])))
+        missing = tuple(filter(None, [*gaps, gap]))
+        return Sources(records.with_records(permits, recorded), connection.namespace, missing, now=connection.now())
 
 
 def _exported(path: str, objects: Sequence[Manifest]) -> list[Manifest]:

@@ -9,7 +9,7 @@ from copyhold.apis.meta import Manifest
 from copyhold.manager.cli.columns import GAP, aligned
 from copyhold.manager.cli.common import plain
 from copyhold.manager.permits.status import count_approvals, digest_of, phase_of, status_of, time_left, who
-from copyhold.policy.permits.audit.ending import ending_of
+from copyhold.policy.permits.audit.ending import ending_of, is_overdue
 from copyhold.policy.permits.audit.excess import excess_of
 from copyhold.policy.permits.audit.report import holders_of
 from copyhold.policy.plan.messages.failures import some
@@ -75,13 +75,15 @@ def _cut(cell: str, width: int) -> str:
 def _row(permit: Manifest, now: datetime) -> tuple[str, ...]:
     spec = permit.get("spec") or {}
     template = spec.get("template") or {}
-    requester, holders, ending = spec.get("requester"), holders_of(permit), ending_of(permit)
+    requester, holders, ending = spec.get("requester"), holders_of(permit), ending_of(permit, now)
     asked = who(requester) if requester else "-"
+    # A narrow table omits LEFT and ENDING, but never FINDINGS.
+    findings = [*(["overdue"] if is_overdue(permit, now) else []), *(each.label for each in excess_of(status_of(permit)))]
     return (
         permit["metadata"].get("namespace", ""),
         permit["metadata"]["name"],
         phase_of(permit) or "-",
-        ", ".join(each.label for each in excess_of(status_of(permit))) or "-",
+        ", ".join(findings) or "-",
         time_left(permit, now) or "-",
         str(count_approvals(permit)) if digest_of(permit) else "-",
         asked,

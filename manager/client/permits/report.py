@@ -1,6 +1,8 @@
 """Builds an access report: verifies the permits, selects their rows, and states what the report lacks."""
 
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
+from datetime import datetime
 from enum import StrEnum
 
 from copyhold.apis.meta import Manifest
@@ -9,6 +11,7 @@ from copyhold.manager.client.permits.records import unwrapped
 from copyhold.manager.client.permits.trail import check_entries
 from copyhold.manager.permits.signing.verify import lacks_only_keys
 from copyhold.manager.permits.status import place_of
+from copyhold.policy.permits.audit.ending import ending_of
 from copyhold.policy.permits.audit.report import Filters, Row, row_of
 from copyhold.policy.plan.messages.failures import counted
 
@@ -75,12 +78,12 @@ class Report:
     gaps: list[str]
 
 
-def build_report(permits: Iterable[tuple[Manifest, Checked]], filters: Filters, gaps: Iterable[str], unverified: str) -> Report:
-    """`gaps` say which permits could not be read, and `unverified` why the keys could not."""
+def build_report(permits: Iterable[tuple[Manifest, Checked]], filters: Filters, gaps: Iterable[str], unverified: str, now: datetime | None) -> Report:
+    """`gaps` say which permits could not be read, and `unverified` why the keys could not. `now` is None for exports."""
     rows, failures = [], []
     for permit, checked in permits:
         if checked.row and filters.match(permit, checked.row):
-            rows.append((checked.row, checked.trail))
+            rows.append((replace(checked.row, ending=ending_of(permit, now)), checked.trail))  # a cached row has no time
         if checked.error:
             failures.append(f"ResourcePermit {place_of(permit)} fails verification: {checked.error}")
     rows.sort(key=lambda each: (each[0].start, each[0].namespace, each[0].name))

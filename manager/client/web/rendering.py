@@ -20,7 +20,7 @@ from copyhold.manager.common.yaml_writer import to_yaml
 from copyhold.manager.permits.status import count_approvals, obstacle, phase_end, who
 from copyhold.policy.kube.timestamps import format_time, span
 from copyhold.policy.overview.names import result_name, rollout_name
-from copyhold.policy.permits.audit.ending import ending_of
+from copyhold.policy.permits.audit.ending import ending_of, is_overdue
 from copyhold.policy.permits.audit.excess import excess_of
 from copyhold.policy.permits.audit.period import period_of
 from copyhold.policy.permits.permissions.access import for_review, namespaces_of
@@ -87,7 +87,7 @@ _TEMPLATES.filters |= {each.__name__: each for each in (approvers, count_approva
 _TEMPLATES.filters |= {
     each.__name__: each for each in (automatic_and_start, breakable, for_review, namespaces_of, obstacle, some)
 }
-_TEMPLATES.filters |= {each.__name__: each for each in (coded, ending_of, excess_of, period_of, untraceable_note)}
+_TEMPLATES.filters |= {each.__name__: each for each in (coded, ending_of, excess_of, is_overdue, period_of, untraceable_note)}
 _TEMPLATES.filters |= {
     "explained": _format_message,
     "result_name": result_name,

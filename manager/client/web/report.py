@@ -35,7 +35,7 @@ async def show(page: Page) -> web.Response:
     stored = with_records(permits, records)
     check, unverified = await _checker(viewer, list(map(unwrapped, stored)))
     checked = [(unwrapped(each), await derived(each, check)) for each in stored]
-    report = await asyncio.to_thread(build_report, checked, filters, (unread, unrecorded), unverified)
+    report = await asyncio.to_thread(build_report, checked, filters, (unread, unrecorded), unverified, viewer.now())
     if page.query("format") == "csv":
         name = "-".join(filter(None, ("partial" if report.gaps else "", "access-report", page.namespace)))
         headers = {"Content-Disposition": f'attachment; filename="{name}.csv"'}

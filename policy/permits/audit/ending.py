@@ -1,5 +1,6 @@
 """Describes how a permit has ended, and what remains of it, for lists, reports and the console."""
 
+from datetime import datetime
 from typing import NamedTuple
 
 from copyhold.apis.copyhold.permitstatus import ActorType, Phase
@@ -7,7 +8,7 @@ from copyhold.apis.meta import Key, Manifest
 from copyhold.policy.kube.timestamps import parse_time, span
 from copyhold.policy.permits.approval.actors import same
 from copyhold.policy.permits.audit.period import period_of
-from copyhold.policy.permits.phases.schedule import ENDED, UNDECIDED, active_of, holds
+from copyhold.policy.permits.phases.schedule import ENDED, GIVING, UNDECIDED, active_of, holds, seconds_left
 from copyhold.policy.permits.reasons import TransitionReason
 from copyhold.policy.permits.revocation.outcome import REVOCATION_GRACE
 from copyhold.policy.permits.revocation.remains import titles
@@ -27,7 +28,7 @@ _CAUSES: dict[str, str] = {
 
 
 class Ending(NamedTuple):
-    """The end of a permit. Everything is empty while it has not ended."""
+    """The end of a permit. Everything is empty while it has not ended, and is not overdue."""
 
     summary: str = ""  # such as `revoked by bob`
     by: str = ""  # empty if the controller has ended it
@@ -40,13 +41,23 @@ class Ending(NamedTuple):
         return f"{self.summary}: {self.message}" if self.message else self.summary
 
 
-def ending_of(permit: Manifest) -> Ending:
-    """The end is the first entry with a final phase. Later entries only report its outcome."""
+def is_overdue(permit: Manifest, now: datetime) -> bool:
+    """Whether the permit's time is over, and the controller should have recorded its end by now."""
+    status = permit.get("status") or {}
+    has_end = status.get("phase") in GIVING and bool(active_of(status).get("until"))
+    return has_end and seconds_left(permit, now - REVOCATION_GRACE) is None
+
+
+def ending_of(permit: Manifest, now: datetime | None = None) -> Ending:
+    """The end is the first entry with a final phase. Later entries only report its outcome.
+
+    Pass `now` only for a live permit. One in an export may have ended on time since then.
+    """
     status = permit.get("status") or {}
     entries = status.get("transitions") or ()
     index = next((index for index, each in enumerate(entries) if each["type"] in ENDED), None)
     if index is None:
-        return Ending()
+        return Ending("overdue, end not recorded") if now and is_overdue(permit, now) else Ending()
     entry, search = entries[index], active_of(status).get("remains") or {}
     by = "" if entry["actor"].get("type") == ActorType.SYSTEM else str(entry["actor"]["name"])
     summary = _cause(permit, entry, entries[index - 1]["type"] if index else Phase.CREATED) + (by and f" by {by}")

@@ -82,3 +82,10 @@ async def test_a_report_without_the_records_is_partial(served) -> None:
     serve(served, None, records=Found(gap="denied"))
     text = (await served.client.get("/report")).text
     assert ("report is partial" in text, "may not list PermitRecords" in text) == (True, True)
+
+
+@pytest.mark.parametrize("path", ["/permits?list=active", "/report", "/permits/solar/inc-1042"])
+async def test_each_page_says_that_a_permit_is_overdue(served, path: str) -> None:
+    serve(served, Life().active().permit)
+    text = (await served.client.get(path)).text
+    assert ("Overdue, end not recorded" in text, "in 0s" in text) == (True, False)

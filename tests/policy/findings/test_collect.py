@@ -96,3 +96,9 @@ MANY = {f"n{number}": "Foreign" for number in range(MAX_FAILED_ITEMS)}
 )
 def test_a_namespace_shows_the_findings_that_may_affect_it(given, shown):
     assert bool(findings([given], NOW, "a")) == shown
+
+
+@pytest.mark.parametrize(("case", "was_tried"), [("overdue", False), ("not revoked", True)])
+def test_only_a_failed_revocation_is_stated_as_a_fact(case, was_tried):
+    [finding] = findings([CASES[case][0]], NOW)
+    assert ("has not revoked" in finding.summary, "blocks the deletion" in finding.remedy) == (was_tried, was_tried)
