@@ -80,8 +80,7 @@ def due(permit: Manifest, now: datetime, *, namespace_terminating: bool = False)
     if phase in ENDED or (deleting and phase is None):
         return _due_after_end(status, now, None if namespace_terminating else kept_until(status, deleting=deleting))
     if deleting:
-        undecided = phase in UNDECIDED or phase is Phase.CREATED
-        return Due(Action.EXPIRE, None, TransitionReason.WITHDRAWN if undecided else TransitionReason.DELETED)
+        return Due(Action.EXPIRE, None, _reason_of_deleted(permit))
     if phase not in GIVING and holds(status):
         return Due(Action.TAKE_BACK)
     match phase:
@@ -196,6 +195,16 @@ def with_active(status: Manifest, fields: Manifest) -> Manifest:
 def _act_or_expire(end: datetime | None, now: datetime, reason: TransitionReason, action: Action) -> Due:
     """Return `action` before `end`, and EXPIRE from then on."""
     return Due(Action.EXPIRE, None, reason) if end is not None and now >= end else Due(action, end)
+
+
+def _reason_of_deleted(permit: Manifest) -> TransitionReason:
+    """After an outage, both the end and the deletion may have passed. The earlier one has ended the permit."""
+    status = permit["status"]
+    if phase_of(status) in (Phase.CREATED, *UNDECIDED):
+        return TransitionReason.WITHDRAWN
+    until = _until(status)
+    was_over = until is not None and until <= parse_time(permit["metadata"]["deletionTimestamp"])
+    return TransitionReason.EXPIRED if was_over else TransitionReason.DELETED
 
 
 def _due_before_activation(status: Manifest, now: datetime) -> Due:

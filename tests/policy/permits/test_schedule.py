@@ -257,3 +257,8 @@ def test_the_default_retention_counts_from_the_denial_and_does_not_delay_a_delet
 
 def test_access_has_priority_exactly_at_its_end() -> None:
     assert ending(permit(active() | {"processedItems": [ITEM]}), at(35))
+
+
+@pytest.mark.parametrize(("minute", "reason"), [(34, "Deleted"), (35, "ExpiredBySystem"), (36, "ExpiredBySystem")])
+def test_the_earlier_of_the_end_and_the_deletion_is_recorded_after_an_outage(minute: int, reason: str) -> None:
+    assert due(permit(active(), deletionTimestamp=format_time(at(minute))), at(60)) == Due(Action.EXPIRE, None, reason)
