@@ -77,7 +77,7 @@ async def expire_user(connection: Session, user: str, message: str | None, *, ev
     settled = await asyncio.gather(
         *(_settled(_in_namespace_of(connection, each), each) for each in own if phase_of(each) in ENDED)
     )
-    recorded, gap = await records.recorded_permits(connection) if everywhere else ([], "")
+    recorded, gap = await records.recorded_permits(connection, "" if everywhere else connection.namespace)
     ended = records.with_records([permit for permit, _ in settled], permits_of(user, recorded, preset))
     problems += [problem for _, problem in settled if problem]
     problems += [problem async for problem in _lasting_bindings(connection, user, ended)]

@@ -8,7 +8,7 @@ import pytest
 
 from copyhold.apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
 from copyhold.apis.reasons import Reason
-from tests.manager.cli.permit.fake_cluster import Open, call, record
+from tests.manager.cli.permit.fake_cluster import PLACE, Open, call, record
 from tests.manager.cli.permit.test_offboard import EXTRA, after_admin, extra
 from tests.manager.cli.permit.test_report import exported
 from tests.manager.permits.lifecycle import BOB, Life
@@ -75,3 +75,9 @@ def test_an_outage_is_not_reported_as_a_gap(opened: Open) -> None:
 def test_a_binding_that_outlives_the_namespace_of_its_permit_is_found(opened: Open) -> None:
     opened(record(after_admin({"count": 1, "objects": [EXTRA]})), extra("alice"))
     assert "extra still names alice" in call("expire", "--user", "alice", "-A").stderr
+
+
+@pytest.mark.parametrize(("namespace", "is_named"), [(PLACE, True), ("wind", False)])
+def test_the_remains_of_a_recorded_permit_are_named_for_its_namespace(opened: Open, namespace: str, is_named: bool) -> None:
+    opened(record(after_admin({"count": 1, "objects": [EXTRA]})))
+    assert ("extra (created)" in call("expire", "--user", "alice", "-n", namespace).stderr) == is_named
