@@ -33,9 +33,9 @@ async def warn_of_outage(reader: ClusterReader, now: Callable[[], datetime]) -> 
     from copyhold.manager.client.overview.controller_health import Health, read_health
 
     try:
-        controller = await read_health(reader, now())
+        controller = await read_health(reader, now(), count_replicas=False)
         if controller.health is Health.DOWN:  # the responses have set the clock
-            controller = await read_health(reader, now())
+            controller = await read_health(reader, now(), count_replicas=False)
     except Problem:  # the health is unknown, and the command's own requests report a fault of the connection
         return
     # Missing settings alone prove nothing: a controller with custom roles may be unable to publish them.

@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from typing import Any
 
+from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Blocked, Forbidden, Gone
 from copyhold.manager.cli.common import say
 from copyhold.manager.cli.permit.options import program
@@ -24,13 +25,20 @@ async def _why_not_offered(connection: Session, kind: str, name: str) -> str:
     return ""
 
 
+async def _read(connection: Session, name: str, *, cluster_wide: bool) -> Manifest:
+    """Most requesters may not read a global template. Raises Gone, and Forbidden."""
+    if not await client.may_get_template(connection, name, cluster_wide=cluster_wide):
+        raise Forbidden(f"you may not read {client.TEMPLATES[cluster_wide].kind} {name}")
+    return await client.template(connection, name, cluster_wide=cluster_wide)
+
+
 async def find(connection: Session, name: str, *, cluster_wide: bool) -> tuple[str, Mapping[str, Any] | None]:
     """The kind and the `paramSchema` of a template, preferring a local one. The schema is None if it is unknown. Raises Gone."""
     why = ""
     for is_global in (True,) if cluster_wide else (False, True):
         kind = client.TEMPLATES[is_global].kind
         try:
-            found = [await client.template(connection, name, cluster_wide=is_global)]
+            found = [await _read(connection, name, cluster_wide=is_global)]
         except Gone:
             continue
         except Forbidden as forbidden:

@@ -1,5 +1,6 @@
 """Reads the version of the controller, whether it runs, and why it does not start."""
 
+from contextlib import suppress
 from dataclasses import replace
 from datetime import UTC, datetime
 from enum import StrEnum
@@ -14,7 +15,6 @@ from copyhold.manager.kube.interfaces import ClusterReader, Resource
 from copyhold.manager.kube.published_settings import (
     ALL_KINDS,
     controller_namespace,
-    installed_namespace,
     read_binding,
     read_entries,
 )
@@ -58,9 +58,13 @@ class ControllerHealth:
         return f"{'ask an administrator to ' if self.hides_pods else ''}run `{self.command}`"
 
 
-async def read_health(reader: ClusterReader, now: datetime) -> ControllerHealth:
-    """The state of the controller, with the cause of an outage if the user may read it. Raises Unavailable."""
-    found = await _read_published(reader, now)
+async def read_health(reader: ClusterReader, now: datetime, *, count_replicas: bool = True) -> ControllerHealth:
+    """The state of the controller, with the cause of an outage if the user may read it. Raises Unavailable.
+
+    Without `count_replicas`, a running controller takes only requests that every user may send. A refused request looks like
+    misuse in the audit log.
+    """
+    found = await _read_published(reader, now, count_replicas=count_replicas)
     if found.health is Health.RUNNING or not found.namespace:
         return found
     try:
@@ -73,10 +77,7 @@ async def read_health(reader: ClusterReader, now: datetime) -> ControllerHealth:
 async def check_can_start(reader: ClusterReader) -> None:
     """Raise Blocked if a wait for the controller is useless, because it is down until a user acts."""
     try:
-        namespace = await installed_namespace(reader)
-        if not (namespace and await _read_obstacle(reader, namespace)):
-            return
-        found = await read_health(reader, datetime.now(UTC))
+        found = await read_health(reader, datetime.now(UTC), count_replicas=False)
     except Problem:  # without the evidence, the caller waits
         return
     if found.obstacle and found.obstacle.is_lasting:
@@ -92,7 +93,7 @@ async def _read_obstacle(reader: ClusterReader, namespace: str) -> Obstacle | No
     return obstacle_of([each for each in deployments if wanted <= labels_of(each["spec"]["template"]).items()], pods.items)
 
 
-async def _read_published(reader: ClusterReader, now: datetime) -> ControllerHealth:
+async def _read_published(reader: ClusterReader, now: datetime, *, count_replicas: bool) -> ControllerHealth:
     """The controller runs if each of its election groups has a current Lease for a shard."""
     namespace = ""
     try:
@@ -109,14 +110,14 @@ async def _read_published(reader: ClusterReader, now: datetime) -> ControllerHea
 
     version = ", ".join(sorted({settings.version for settings in entries.values()}))
     groups = [ElectionGroup("" if key == ALL_KINDS else key) for key, settings in entries.items() if settings.leases]
-    return ControllerHealth(*await _from_leases(reader, namespace, groups, now), version, namespace)
+    return ControllerHealth(*await _from_leases(reader, namespace, groups, now, count_replicas=count_replicas), version, namespace)
 
 
-async def _from_leases(reader: ClusterReader, namespace: str, groups: list[ElectionGroup], now: datetime) -> tuple[Health, str]:
+async def _from_leases(reader: ClusterReader, namespace: str, groups: list[ElectionGroup], now: datetime, *, count_replicas: bool) -> tuple[Health, str]:
     if not groups:
         return Health.UNKNOWN, "a single replica has no Leases"
     try:
-        leases, is_complete = await _read_leases(reader, namespace, groups)
+        leases, is_complete = await _read_leases(reader, namespace, groups, wants_all=count_replicas)
     except Forbidden:
         return Health.UNKNOWN, f"you may not read its Leases in {namespace}"
     shards = [lease for lease in leases if lease["metadata"]["name"].startswith(SHARD_PREFIX)]
@@ -125,10 +126,10 @@ async def _from_leases(reader: ClusterReader, namespace: str, groups: list[Elect
     return Health.RUNNING, counted(len(alive(leases, now)), "replica") if is_complete else "its Leases are current"
 
 
-async def _read_leases(reader: ClusterReader, namespace: str, groups: list[ElectionGroup]) -> tuple[list[Manifest], bool]:
+async def _read_leases(reader: ClusterReader, namespace: str, groups: list[ElectionGroup], *, wants_all: bool) -> tuple[list[Manifest], bool]:
     """The Leases, and whether those are all. Most users may only get the Leases of the shards, by name."""
-    try:
-        return list((await reader.list(LEASES, namespace)).items), True
-    except Forbidden:
-        names = [group.named(name) for group in groups for name in SHARD_LEASES]
-        return [lease for name in names if (lease := await reader.get(LEASES, namespace, name))], False
+    if wants_all:
+        with suppress(Forbidden):  # the Leases of the shards are enough for the health
+            return list((await reader.list(LEASES, namespace)).items), True
+    names = [group.named(name) for group in groups for name in SHARD_LEASES]
+    return [lease for name in names if (lease := await reader.get(LEASES, namespace, name))], False

@@ -225,11 +225,21 @@ async def refusal(connection: Session, permit: Manifest, phase: Phase) -> Proble
 
 
 async def may_patch(connection: Session, namespace: str, name: str, subresource: str) -> bool:
-    """Ask before a write, because a refused one looks like misuse in the audit log. True if the answer is unknown."""
-    attributes = {"verb": "patch", "group": PERMIT.group, "resource": PERMIT.plural, "subresource": subresource}
+    """Whether RBAC lets the user patch a permit or its subresource."""
+    return await _may(connection, "patch", PERMIT, namespace, name, subresource)
+
+
+async def may_get_template(connection: Session, name: str, *, cluster_wide: bool) -> bool:
+    """Whether RBAC lets the user read a template."""
+    return await _may(connection, "get", TEMPLATES[cluster_wide], "" if cluster_wide else connection.namespace, name)
+
+
+async def _may(connection: Session, verb: str, kind: Kind, namespace: str, name: str, subresource: str = "") -> bool:
+    """Ask before a request, because a refused one looks like misuse in the audit log. True if the answer is unknown."""
+    attributes = {"verb": verb, "group": kind.group, "resource": kind.plural, "subresource": subresource}
     try:
         return await is_allowed(connection.cluster, attributes | {"namespace": namespace, "name": name})
-    except Problem:  # a cluster may refuse access reviews, and the write then gets the answer
+    except Problem:  # a cluster may refuse access reviews, and the request then gets the answer
         return True
 
 

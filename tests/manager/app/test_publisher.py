@@ -3,6 +3,7 @@
 from collections.abc import AsyncIterator, Iterator
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
+from unittest.mock import Mock
 
 import pytest
 from structlog.testing import capture_logs
@@ -11,7 +12,8 @@ from copyhold.apis.intent import Identity
 from copyhold.apis.kind import EVERY
 from copyhold.manager.app.publisher import PERIOD, RETRY, Publisher, settings_of
 from copyhold.manager.cli.plan_sources import PlanSources
-from copyhold.manager.client.overview.controller_health import read_health
+from copyhold.manager.cli.outage import warn_of_outage
+from copyhold.manager.client.overview.controller_health import check_can_start, read_health
 from copyhold.manager.client.web.viewer import Viewer
 from copyhold.manager.election.elector import NoElection
 from copyhold.manager.election.group import ElectionGroup
@@ -192,3 +194,15 @@ async def test_the_health_follows_the_settings_and_the_leases(owner: Api, publis
     owner.apply(role | {"rules": role["rules"][:1]}, force=True).expect(200)
     hidden = await read_health(user.cluster, now)
     assert (hidden.health, hidden.version) == ("unknown", SETTINGS.version)
+
+
+async def test_a_command_sends_no_refused_request_while_the_controller_runs(
+    owner: Api, publisher: Publisher, user: Viewer, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """A user may list neither Leases nor Pods, and `permit activity` would flag the attempts."""
+    spec = {"holderIdentity": "a", "leaseDurationSeconds": 35, "renewTime": f"{datetime.now(UTC):%FT%T.%fZ}"}
+    owner.apply(ref("coordination.k8s.io/v1", "Lease", "copyhold-shard-3", HOME) | {"spec": spec}, force=True).expect(200, 201)
+    await replace(publisher, settings=SETTINGS.model_copy(update={"leases": True})).attempt()
+    monkeypatch.setattr(user.cluster, "list", Mock(side_effect=AssertionError("refused")))
+    await warn_of_outage(user.cluster, lambda: datetime.now(UTC))
+    await check_can_start(user.cluster)

@@ -18,14 +18,10 @@ LABELS = {"app.kubernetes.io/name": "copyhold", "app.kubernetes.io/component": "
 def scale(stage, monkeypatch):
     """Creates the Deployment of a controller that holds no Lease."""
 
-    async def published(_reader, _now):
+    async def published(_reader, _now, **_):
         return ControllerHealth(Health.DOWN, "no replica renews its Leases", "1", stage.home)
 
-    async def namespace(_reader):
-        return stage.home
-
     monkeypatch.setattr(controller_health, "_read_published", published)
-    monkeypatch.setattr(controller_health, "installed_namespace", namespace)
     monkeypatch.setattr(following, "LONGEST_DELAY", following.FIRST_DELAY)
     template = {"metadata": {"labels": LABELS}, "spec": {"containers": [{"name": "manager", "image": "copyhold"}]}}
     spec = {"selector": {"matchLabels": LABELS}, "template": template}

@@ -353,3 +353,10 @@ def test_to_review_fails_if_the_webhook_does_not_answer(opened: Open, monkeypatc
     opened(requested())
     monkeypatch.setattr(FakeCluster, "merge_patch", down)
     assert call("list", "--to-review").exit_code == 1
+
+
+def test_a_request_does_not_try_to_read_a_forbidden_template(opened: Open) -> None:
+    """`permit activity` would flag the refusal."""
+    hidden = template(namespace="")
+    cluster = opened(offered=[hidden], refused={hidden["kind"]: Forbidden("no get")})
+    assert (call("request", "pod-reader").exit_code, cluster.refused_gets) == (0, 0)
