@@ -58,12 +58,14 @@ def as_document(report: Report) -> Manifest:
 def as_csv(report: Report) -> str:
     """A header, and one line for each permit. An apostrophe precedes text that a spreadsheet would read as a formula.
 
-    CSV has no place for a note, so each line has the gaps of the whole report.
+    CSV has no place for a note, so each line has the gaps of the whole report. Without a permit, one line has only them.
     """
     text = io.StringIO()
     writer = csv.writer(text, quoting=csv.QUOTE_ALL, lineterminator="\n")
-    writer.writerow([*_FIELDS, "trail", *_AFTER_TRAIL, "gaps"])
-    writer.writerows(map(_cell, [*_fields(*each).values(), " ".join(report.gaps)]) for each in report.rows)
+    columns = [*_FIELDS, "trail", *_AFTER_TRAIL]
+    lines = [_fields(*each) for each in report.rows] or ([dict.fromkeys(columns)] if report.gaps else [])
+    writer.writerow([*columns, "gaps"])
+    writer.writerows(map(_cell, [*line.values(), " ".join(report.gaps)]) for line in lines)
     return text.getvalue()
 
 

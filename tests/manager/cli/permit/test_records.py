@@ -81,3 +81,11 @@ def test_a_binding_that_outlives_the_namespace_of_its_permit_is_found(opened: Op
 def test_the_remains_of_a_recorded_permit_are_named_for_its_namespace(opened: Open, namespace: str, is_named: bool) -> None:
     opened(record(after_admin({"count": 1, "objects": [EXTRA]})))
     assert ("extra (created)" in call("expire", "--user", "alice", "-n", namespace).stderr) == is_named
+
+
+def test_a_partial_csv_without_permits_has_a_line_for_its_gaps(opened: Open) -> None:
+    cluster = opened(KEYS)
+    assert not list(csv.DictReader(call("report", "-A", "-o", "csv").stdout.splitlines()))
+    cluster.refused["PermitRecord"] = Forbidden("no list")
+    (row,) = csv.DictReader(call("report", "-A", "-o", "csv").stdout.splitlines())
+    assert (MISSING in row.pop("gaps"), set(row.values())) == (True, {""})
