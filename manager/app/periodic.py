@@ -1,7 +1,7 @@
 """The periodic tasks: garbage collection for deleted parents and for PermitRecords, and renewal of the signing keys."""
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from datetime import datetime
 
 import structlog
@@ -45,35 +45,34 @@ async def sweeping(
 
     `sweep_optional` deletes what the optional API groups have stored.
     """
-    while True:
-        await asyncio.sleep(SWEEP_PERIOD)
-        if not elector.holds(SWEEP):
-            continue
-        try:
-            with elector.writing(SWEEP):
-                cleared = await sweep(cluster, index, cache.living)
-                if permits is not None:
-                    cleared += await secrets.sweep(cluster, permits.namespace, cache.living)
-                if sweep_optional is not None:
-                    cleared += await sweep_optional(cache.living)
-        except Problem as problem:
-            log.warning("sweep not finished", reason=str(problem.reason), message=str(problem))
-            continue
+
+    async def clean_up() -> None:
+        cleared = await sweep(cluster, index, cache.living)
+        if permits is not None:
+            cleared += await secrets.sweep(cluster, permits.namespace, cache.living)
+        if sweep_optional is not None:
+            cleared += await sweep_optional(cache.living)
         if cleared:
             log.info("unlocked the targets of deleted parents", objects=cleared)
+
+    await _repeat_on_one_replica(clean_up, SWEEP_PERIOD, elector, "sweep not finished")
 
 
 async def expiring_records(cluster: Cluster, elector: Elector, now: Callable[[], datetime]) -> None:
     """Delete PermitRecords after their retention, until cancelled. Only one replica does this."""
+    await _repeat_on_one_replica(lambda: records.sweep(cluster, now()), RECORDS_PERIOD, elector, "expired PermitRecords not deleted")
+
+
+async def _repeat_on_one_replica(work: Callable[[], Awaitable[None]], period: float, elector: Elector, failure: str) -> None:
     while True:
-        await asyncio.sleep(RECORDS_PERIOD)
+        await asyncio.sleep(period)
         if not elector.holds(SWEEP):
             continue
         try:
             with elector.writing(SWEEP):
-                await records.sweep(cluster, now())
+                await work()
         except Problem as problem:
-            log.warning("expired PermitRecords not deleted", reason=str(problem.reason), message=str(problem))
+            log.warning(failure, reason=str(problem.reason), message=str(problem))
 
 
 async def keeping_keys(keyring: Keyring) -> None:
