@@ -60,7 +60,9 @@ async def sweeping(
 
 async def expiring_records(cluster: Cluster, elector: Elector, now: Callable[[], datetime]) -> None:
     """Delete PermitRecords after their retention, until cancelled. Only one replica does this."""
-    await _repeat_on_one_replica(lambda: records.sweep(cluster, now()), RECORDS_PERIOD, elector, "expired PermitRecords not deleted")
+    await _repeat_on_one_replica(
+        lambda: records.sweep(cluster, now()), RECORDS_PERIOD, elector, "expired PermitRecords not deleted"
+    )
 
 
 async def _repeat_on_one_replica(work: Callable[[], Awaitable[None]], period: float, elector: Elector, failure: str) -> None:

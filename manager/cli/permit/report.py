@@ -68,7 +68,9 @@ def report(
     namespace = sources.namespace
     filters = replace(filters, namespace=namespace)
     check = Checker(frozenset(sources.keys.items()))
-    built = build_report(((each, check(each)) for each in sources.permits), filters, sources.gaps, sources.unverified, sources.now)
+    built = build_report(
+        ((each, check(each)) for each in sources.permits), filters, sources.gaps, sources.unverified, sources.now
+    )
     if output == "json":
         print_document(as_document(built), output)
     elif output == "csv":

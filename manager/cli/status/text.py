@@ -8,10 +8,10 @@ from copyhold.manager.cli.status.report import Report
 from copyhold.manager.client.overview.controller_health import ControllerHealth, Health
 from copyhold.manager.client.overview.namespace_view import NamespaceView
 from copyhold.manager.common.frontends import plain
-from copyhold.policy.kube.timestamps import span
 from copyhold.manager.transport.agent import VERSION
 from copyhold.policy.findings.coverage import Coverage
 from copyhold.policy.findings.finding import Finding, Urgency
+from copyhold.policy.kube.timestamps import span
 from copyhold.policy.plan.messages.failures import counted, some
 from copyhold.policy.plan.messages.parts import Failure
 

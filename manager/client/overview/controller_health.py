@@ -110,10 +110,14 @@ async def _read_published(reader: ClusterReader, now: datetime, *, count_replica
 
     version = ", ".join(sorted({settings.version for settings in entries.values()}))
     groups = [ElectionGroup("" if key == ALL_KINDS else key) for key, settings in entries.items() if settings.leases]
-    return ControllerHealth(*await _from_leases(reader, namespace, groups, now, count_replicas=count_replicas), version, namespace)
+    return ControllerHealth(
+        *await _from_leases(reader, namespace, groups, now, count_replicas=count_replicas), version, namespace
+    )
 
 
-async def _from_leases(reader: ClusterReader, namespace: str, groups: list[ElectionGroup], now: datetime, *, count_replicas: bool) -> tuple[Health, str]:
+async def _from_leases(
+    reader: ClusterReader, namespace: str, groups: list[ElectionGroup], now: datetime, *, count_replicas: bool
+) -> tuple[Health, str]:
     if not groups:
         return Health.UNKNOWN, "a single replica has no Leases"
     try:
@@ -126,7 +130,9 @@ async def _from_leases(reader: ClusterReader, namespace: str, groups: list[Elect
     return Health.RUNNING, counted(len(alive(leases, now)), "replica") if is_complete else "its Leases are current"
 
 
-async def _read_leases(reader: ClusterReader, namespace: str, groups: list[ElectionGroup], *, wants_all: bool) -> tuple[list[Manifest], bool]:
+async def _read_leases(
+    reader: ClusterReader, namespace: str, groups: list[ElectionGroup], *, wants_all: bool
+) -> tuple[list[Manifest], bool]:
     """The Leases, and whether those are all. Most users may only get the Leases of the shards, by name."""
     if wants_all:
         with suppress(Forbidden):  # the Leases of the shards are enough for the health

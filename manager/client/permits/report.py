@@ -78,7 +78,9 @@ class Report:
     gaps: list[str]
 
 
-def build_report(permits: Iterable[tuple[Manifest, Checked]], filters: Filters, gaps: Iterable[str], unverified: str, now: datetime | None) -> Report:
+def build_report(
+    permits: Iterable[tuple[Manifest, Checked]], filters: Filters, gaps: Iterable[str], unverified: str, now: datetime | None
+) -> Report:
     """`gaps` say which permits could not be read, and `unverified` why the keys could not. `now` is None for exports."""
     rows, failures = [], []
     for permit, checked in permits:

@@ -11,8 +11,8 @@ from structlog.testing import capture_logs
 from copyhold.apis.intent import Identity
 from copyhold.apis.kind import EVERY
 from copyhold.manager.app.publisher import PERIOD, RETRY, Publisher, settings_of
-from copyhold.manager.cli.plan_sources import PlanSources
 from copyhold.manager.cli.outage import warn_of_outage
+from copyhold.manager.cli.plan_sources import PlanSources
 from copyhold.manager.client.overview.controller_health import check_can_start, read_health
 from copyhold.manager.client.web.viewer import Viewer
 from copyhold.manager.election.elector import NoElection

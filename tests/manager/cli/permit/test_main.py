@@ -158,7 +158,7 @@ def test_user_who_cannot_read_the_template_can_still_request(opened: Open) -> No
     bureau = opened(refused={"ResourcePermitTemplate": Forbidden("ResourcePermitTemplate x: not yours")})
     result = call("request", "pod-reader", "--param", "user=alice", "--param", "days=2")
     assert result.exit_code == 0
-    assert result.stderr == "copyhold: ResourcePermitTemplate x: not yours; the parameters are sent as they are\n"
+    assert result.stderr == "copyhold: you may not read ResourcePermitTemplate pod-reader; the parameters are sent as they are\n"
     assert bureau.objects[-1]["spec"]["params"] == {"user": "alice", "days": 2}
 
 
