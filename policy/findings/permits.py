@@ -1,23 +1,25 @@
 """The findings of a permit: access beyond its approval or its end, a failure, or a request that waits for a review."""
 
-from collections.abc import Iterator
+from collections.abc import Container, Iterator, Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta
 from functools import partial
+from typing import NamedTuple
 
 from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key
 from copyhold.apis.reasons import Reason
 from copyhold.policy.findings.finding import GRACE, Action, Finding, Places, Urgency, of_condition, unobserved
 from copyhold.policy.kube.conditions import ready_of
 from copyhold.policy.kube.timestamps import parse_time
-from copyhold.policy.permits.audit.excess import REMAINS, WIDENED, excess_of
+from copyhold.policy.permits.audit.excess import REMAINS, WIDENED, current_excess, existing_objects
 from copyhold.policy.permits.exceptions.recognition import overrides_of
 from copyhold.policy.permits.phases.schedule import ENDED, GIVING, UNDECIDED, active_of, ending
 from copyhold.policy.permits.reasons import REQUEST_AGAIN, TransitionReason
 
 REMAINS_URGENT = timedelta(days=1)
-"""After this time, remaining objects are only a note. The search is not repeated, so their deletion cannot end the finding."""
+"""After this time, remaining objects are only a note. They may be meant to stay, and nothing else would end the finding."""
 
 _NOT_REVOKED = (
     "The permit has ended, but Copyhold has not revoked its access.",
@@ -30,21 +32,28 @@ _NOT_PROCESSED = (
 """A timer may have deleted the bindings, which only the controller would report."""
 
 
-def permit_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
+class Remains(NamedTuple):
+    """What the live permits do not say about remaining access."""
+
+    recorded: Sequence[Parent] | None = ()  # the permits in PermitRecords; None if the user may not list them
+    deleted: frozenset[Key] = frozenset()  # the objects that a search has found, and that are known to be deleted now
+
+
+def permit_findings(permit: Parent, now: datetime, deleted: Container[Key]) -> Iterator[Finding]:
     """The findings of the permit's phase, and those of its access."""
     yield from _phase_findings(permit, now)
-    yield from excess_findings(permit, now)
+    yield from excess_findings(permit, now, deleted)
 
 
-def excess_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
+def excess_findings(permit: Parent, now: datetime, deleted: Container[Key], *, is_recorded: bool = False) -> Iterator[Finding]:
     """The findings of access beyond the approval or the end. They also apply to the permit in a PermitRecord."""
     active = active_of(permit.status)
-    for excess in excess_of(permit.status):
+    for excess in current_excess(permit.object, deleted, is_recorded=is_recorded):
         since = parse_time(excess.since or active["from"])
         is_widened = excess.reason == WIDENED.reason
         can_end = is_widened and permit.status.get("phase") == Phase.ACTIVE
         is_recent = excess.reason == REMAINS.reason and now - since < REMAINS_URGENT
-        rows = active.get("addedGrants") if is_widened else (active.get("remains") or {}).get("objects")
+        rows = active.get("addedGrants") if is_widened else existing_objects(permit.object, deleted, is_recorded=is_recorded)
         namespaces = {row.get("namespace", "") for row in rows or ()} or {permit.namespace}
         yield Finding(
             subject=permit,

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from copyhold.apis.copyhold import permitrecord
 from copyhold.apis.copyhold.tenant import KIND as TENANT
-from copyhold.apis.kind import Kind, Parent
+from copyhold.apis.kind import Kind
 from copyhold.apis.meta import Manifest
 from copyhold.apis.values import value_class
 from copyhold.manager.cli.common import NEEDS_USER
@@ -23,7 +23,7 @@ from copyhold.policy.findings.collect import findings
 from copyhold.policy.findings.coverage import Coverage
 from copyhold.policy.findings.finding import Finding, Urgency
 from copyhold.policy.findings.left_data import left_findings
-from copyhold.policy.findings.permits import excess_findings
+from copyhold.policy.findings.permits import Remains
 from copyhold.policy.findings.upgrade import application_findings, role_findings
 from copyhold.policy.kube.timestamps import format_time
 
@@ -46,7 +46,7 @@ class Related(NamedTuple):
     left: Leftovers
     bindings: RoleBindings
     upgrade: UpgradeObjects
-    recorded: Sequence[Parent] | None = ()  # the permits in PermitRecords; None if the user may not list them
+    remains: Remains
 
 
 @value_class
@@ -97,7 +97,7 @@ def report_of(
     related: Related,
 ) -> Report:
     """The report for a namespace, or for all."""
-    left, bindings, upgrade, recorded = related
+    left, bindings, upgrade, remains = related
     subjects = [subject for source in sources for subject in source.subjects]
     counts = Counter(_noun(subject.kind) for subject in subjects)
     omitted = (each for each in sources if each.listing is None or (each.namespace and not each.name))
@@ -106,17 +106,16 @@ def report_of(
     old_roles = role_findings(subjects, upgrade.bindings.objects, is_complete=upgrade.bindings.is_complete)
     before = upgrade_findings(subjects, upgrade.installed) if upgrade.installed else ()
     steps = (*before, *old_roles, *application_findings(subjects, upgrade.applications.objects))
-    remaining = (finding for permit in recorded or () for finding in excess_findings(permit, now))
     others = (
         *left_findings(left.data.objects, searched, is_complete=is_complete),
         *abandoned_findings(left.locked, searched, left.own, is_administrator=left.is_administrator, is_complete=is_complete),
         *account_findings(subjects, bindings),
-        *(finding for finding in (*steps, *remaining) if finding.concerns(namespace)),
+        *(finding for finding in steps if finding.concerns(namespace)),
     )
-    found = findings(subjects, now, namespace, coverages, others)
+    found = findings(subjects, now, namespace, coverages, others, remains=remains)
     checked = {noun: counts[noun] for noun in _NOUNS}
     may_miss_upgrade = bool(omissions) or not upgrade.is_complete
-    if recorded is None and not omissions:  # any other omission already says that the user sees only a part
+    if remains.recorded is None and not omissions:  # any other omission already says that the user sees only a part
         omissions.append(Omission(permitrecord.KIND, ""))
     return Report(controller, checked, found, omissions, now, view, coverages, not is_complete, may_miss_upgrade)
 

@@ -22,7 +22,7 @@ from copyhold.manager.client.install.leftovers import Leftovers, find_leftovers
 from copyhold.manager.client.overview.account_users import read_role_bindings
 from copyhold.manager.client.overview.controller_health import read_health
 from copyhold.manager.client.overview.namespace_view import read_namespace, read_records
-from copyhold.manager.client.overview.recorded_permits import read_recorded_permits
+from copyhold.manager.client.overview.remains import read_remains
 from copyhold.manager.client.overview.subjects import Source, read_sources
 from copyhold.manager.client.overview.upgrade import read_upgrade_objects
 from copyhold.manager.common.frontends import report_retry
@@ -98,7 +98,7 @@ async def _read_related(cluster: ApiCluster, sources: list[Source], request: Req
         await _read_left(cluster, sources, request),
         await read_role_bindings(cluster, subjects, request.namespace),
         await read_upgrade_objects(cluster, sources),
-        () if request.name else await read_recorded_permits(cluster, subjects),
+        await read_remains(cluster, subjects, with_records=not request.name),
     )
 
 

@@ -13,7 +13,7 @@ from copyhold.apis.record import Record
 from copyhold.manager.client.overview.namespace_view import read_namespace, read_records
 from copyhold.manager.client.web.overview import with_permissions
 from copyhold.manager.client.web.page import Page
-from copyhold.manager.client.web.subjects import read_subjects
+from copyhold.manager.client.web.subjects import read_subjects, with_remains
 from copyhold.manager.client.web.viewer import CONNECTIONS, Viewer
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.kube.interfaces import Resource
@@ -38,11 +38,11 @@ async def show(page: Page) -> web.Response:
         viewer.forget(key)
         viewer.forget((namespace, "view"))
     contents = await viewer.cached(key, partial(_read, viewer.cluster, namespace))
-    subjects = await read_subjects(page, KINDS)
+    subjects, remains = await with_remains(page, await read_subjects(page, KINDS))
     exceptions = [each for each in contents.placements if each.overrides]
     view = await viewer.cached((namespace, "view"), partial(read_namespace, viewer.cluster, namespace))
     coverages = await view.coverages(subjects.items, partial(_records, viewer, namespace))
-    found = page.slice(findings(subjects.items, viewer.now(), namespace, coverages), "findings", 10)
+    found = page.slice(findings(subjects.items, viewer.now(), namespace, coverages, remains=remains), "findings", 10)
     return page.render(
         "namespace",
         contents=contents,

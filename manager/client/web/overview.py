@@ -9,7 +9,7 @@ from aiohttp import web
 from copyhold.apis.problems import Blocked
 from copyhold.manager.client.web import permit_list
 from copyhold.manager.client.web.page import Page
-from copyhold.manager.client.web.subjects import PARENT_KINDS, may_patch, read_subjects
+from copyhold.manager.client.web.subjects import PARENT_KINDS, may_patch, read_subjects, with_remains
 from copyhold.policy.findings.collect import KINDS, findings
 from copyhold.policy.findings.finding import Action, Finding
 
@@ -31,7 +31,8 @@ async def show(page: Page) -> web.Response:
     """The findings in one namespace, or in all."""
     viewer = page.viewer
     subjects, namespaces = await asyncio.gather(read_subjects(page, KINDS), viewer.all_namespaces())
-    part = page.slice(findings(subjects.items, viewer.now(), page.namespace))
+    subjects, remains = await with_remains(page, subjects)
+    part = page.slice(findings(subjects.items, viewer.now(), page.namespace, remains=remains))
     rows = await with_permissions(page, part.shown)
     return page.render("overview", subjects=subjects, namespaces=namespaces, part=part, rows=rows)
 

@@ -33,6 +33,7 @@ from copyhold.manager.permits.status import (
 )
 from copyhold.policy.kube.conditions import ready_of
 from copyhold.policy.permits.approval.terms import TOO_LONG
+from copyhold.policy.permits.audit.excess import current_excess
 from copyhold.policy.permits.exceptions.preview import NEEDS_CONTROLLER, lost_values, needs_controller
 from copyhold.policy.permits.permissions.access import access_of
 from copyhold.policy.permits.permissions.overlap import overlap_warnings
@@ -113,6 +114,7 @@ async def show(page: Page, problem: Problem | None = None) -> web.Response:
         undecided=phase_of(permit) in UNDECIDED,
         deleted=deleted,
         recorded=recorded,
+        excesses=current_excess(permit, is_recorded=recorded),
         allowed=[action for action, why in refusals.items() if why is None],
         refused=refusals,
         too_long=is_too_long(refusals.get("approve")),

@@ -8,9 +8,12 @@ from typing import NamedTuple
 from copyhold.apis.intent import Family
 from copyhold.apis.kind import EVERY, Kind, Parent, parents
 from copyhold.apis.problems import Gone
+from copyhold.manager.client.overview.remains import read_remains, reported_keys
+from copyhold.manager.client.permits.records import FORBIDDEN
 from copyhold.manager.client.web.page import Page
 from copyhold.manager.client.web.viewer import Found, Viewer
 from copyhold.manager.kube.permissions import is_allowed
+from copyhold.policy.findings.permits import Remains
 
 PARENT_KINDS = {kind.crd_name: kind for kind in parents(EVERY) if not kind.traits.temporary}
 
@@ -47,6 +50,18 @@ async def read_subjects(page: Page, kinds: Iterable[Kind]) -> Subjects:
 
     lists = await asyncio.gather(*map(read, installed))
     return Subjects([Parent(kind, each) for kind, found in zip(installed, lists, strict=True) for each in found.items], lists)
+
+
+async def with_remains(page: Page, subjects: Subjects) -> tuple[Subjects, Remains]:
+    """What remains of ended permits, and the subjects with the gap of that read. A reload reads it again."""
+    viewer, key = page.viewer, ("remains", page.namespace)
+    if not page.is_refresh:
+        viewer.forget(key)
+    version = " ".join(sorted(map(str, reported_keys(subjects.items))))
+    remains = await viewer.cached(key, partial(read_remains, viewer.cluster, subjects.items), version=version)
+    if remains.recorded is None and not subjects.gaps:  # any other gap already says that the user sees only a part
+        subjects = subjects._replace(lists=[*subjects.lists, Found(gap=FORBIDDEN)])
+    return subjects, remains
 
 
 async def fetch_parent(page: Page) -> Parent:

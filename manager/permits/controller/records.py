@@ -40,10 +40,10 @@ class RecordStore:
             await cluster.create(resource, "", record)
 
 
-async def list_records(reader: ClusterReader, *, metadata: bool = False) -> list[Manifest]:
-    """All records. Raises the errors of the API server."""
+async def list_records(reader: ClusterReader, *, metadata: bool = False, labels: str = "") -> list[Manifest]:
+    """The records that match the label selector. Raises the errors of the API server."""
     try:
-        return (await reader.list(PERMIT_RECORDS, metadata=metadata)).items
+        return (await reader.list(PERMIT_RECORDS, metadata=metadata, labels=labels)).items
     except Gone:
         return []  # the CRD is not installed
 

@@ -11,7 +11,7 @@ from copyhold.policy.permits.audit.period import period_of
 from copyhold.policy.permits.phases.schedule import ENDED, GIVING, UNDECIDED, active_of, holds, seconds_left
 from copyhold.policy.permits.reasons import TransitionReason
 from copyhold.policy.permits.revocation.outcome import REVOCATION_GRACE
-from copyhold.policy.permits.revocation.remains import titles
+from copyhold.policy.permits.revocation.remains import described
 
 _CAUSES: dict[str, str] = {
     TransitionReason.EXPIRED: "ended on time",
@@ -68,7 +68,7 @@ def ending_of(permit: Manifest, now: datetime | None = None) -> Ending:
         by=by,
         reason=str(entry["reason"]),
         message=str(entry.get("message") or ""),
-        remains=(*_unrevoked(status), *_found(search)),
+        remains=(*_unrevoked(status), *described(search)),
         unchecked=tuple(map(str, search.get("unchecked") or ())),
     )
 
@@ -97,9 +97,3 @@ def _unrevoked(status: Manifest) -> list[str]:
         return [f"{count} targets (not revoked)"]
     keys = (Key("", each["kind"], each.get("namespace", ""), each["name"]) for each in status.get("processedItems") or ())
     return [f"{key} (not revoked)" for key in keys]
-
-
-def _found(search: Manifest) -> list[str]:
-    names = titles(search.get("objects") or ())
-    more = search.get("count", 0) - len(names)
-    return [*names, f"{more} more objects"] if more > 0 else names

@@ -1,10 +1,13 @@
 """Describes the access of a permit beyond its approval or its end, for lists, banners, reports and `copyhold status`."""
 
+from collections.abc import Container
 from typing import NamedTuple
 
-from copyhold.apis.meta import Manifest
+from copyhold.apis.meta import Key, Manifest
+from copyhold.policy.permits.notifications.summary import joined
 from copyhold.policy.permits.phases.schedule import active_of
 from copyhold.policy.permits.reasons import TransitionReason
+from copyhold.policy.permits.revocation.remains import described, listed_objects, needs_search, queries
 
 
 class Excess(NamedTuple):
@@ -55,3 +58,28 @@ def excess_of(status: Manifest) -> list[Excess]:
         elif field:
             found.append(excess)
     return found
+
+
+def existing_objects(permit: Manifest, deleted: Container[Key], *, is_recorded: bool) -> list[Manifest]:
+    """The listed objects that may still exist. The namespace of a permit in a PermitRecord was deleted with all its objects."""
+    home = permit["metadata"]["namespace"] if is_recorded else None
+    return [
+        each for key, each in listed_objects(permit.get("status") or {}).items() if key not in deleted and key.namespace != home
+    ]
+
+
+def current_excess(permit: Manifest, deleted: Container[Key] = (), *, is_recorded: bool = False) -> list[Excess]:
+    """Like `excess_of`, without the objects that have been deleted since the search."""
+    status = permit.get("status") or {}
+    found = {each.reason: each for each in excess_of(status)}
+    if is_recorded and needs_search(status) and {each.namespace for each in queries(permit)} == {permit["metadata"]["namespace"]}:
+        return [each for each in found.values() if each.reason == WIDENED.reason]
+    existing = existing_objects(permit, deleted, is_recorded=is_recorded)
+    if REMAINS.reason not in found or not (fewer := len(listed_objects(status)) - len(existing)):
+        return list(found.values())
+    search, before = active_of(status)["remains"], found.pop(REMAINS.reason)
+    if names := described({"objects": existing, "count": search["count"] - fewer}):
+        found[REMAINS.reason] = before._replace(detail=f"check these objects, which may still exist: {joined(names, 1200)}")
+    if unchecked := search.get("unchecked"):  # the earlier detail has named them
+        found.setdefault(UNCHECKED.reason, UNCHECKED._replace(detail=joined(unchecked, 400), since=before.since))
+    return list(found.values())

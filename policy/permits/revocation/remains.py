@@ -58,6 +58,8 @@ _CLUSTER_SCOPED = (
 _KINDS = tuple(query.kind for query in (*_CLUSTER_SCOPED, *_NAMESPACED))
 """The order of the findings. Many roles must not hide a binding."""
 
+_GROUPS = {query.kind: query.group for query in (*_CLUSTER_SCOPED, *_NAMESPACED)}
+
 
 def needs_search(status: Manifest) -> bool:
     """Whether the permit has granted permissions from which lasting access can result."""
@@ -137,6 +139,24 @@ def with_search(status: Manifest, objects: list[Manifest], failed: Mapping[Query
 def titles(objects: Iterable[Manifest]) -> list[str]:
     """Entries of `status.active.remains.objects` as text, such as `RoleBinding shop/extra (created)`."""
     return [f"{Key('', each['kind'], each.get('namespace', ''), each['name'])} ({each['change'].lower()})" for each in objects]
+
+
+def described(search: Manifest) -> list[str]:
+    """The `titles` of the objects in `status.active.remains`, and the number of those that are not listed."""
+    names = titles(search.get("objects") or ())
+    more = search.get("count", 0) - len(names)
+    return [*names, f"{more} more objects"] if more > 0 else names
+
+
+def listed_objects(status: Manifest) -> dict[Key, Manifest]:
+    """The entries of `status.active.remains.objects`, by their keys."""
+    objects = (active_of(status).get("remains") or {}).get("objects") or ()
+    return {Key(_GROUPS.get(each["kind"], ""), each["kind"], each.get("namespace", ""), each["name"]): each for each in objects}
+
+
+def query_for(key: Key) -> Query:
+    """The list that shows whether an object of the search still exists."""
+    return Query(key.group, key.kind, _TOKENS.fields if key.kind == _TOKENS.kind else "", key.namespace)
 
 
 def continuing(status: Manifest, extended: Manifest | None) -> Manifest:

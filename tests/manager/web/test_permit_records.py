@@ -6,11 +6,16 @@ from unittest.mock import AsyncMock
 import pytest
 
 from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Forbidden
+from copyhold.manager.client.overview import remains
+from copyhold.manager.client.web import overview
+from copyhold.manager.client.web.subjects import Subjects
 from copyhold.manager.client.web.viewer import Found
 from tests.manager.cli.permit.fake_cluster import FakeCluster, record
 from tests.manager.permits.lifecycle import BOB, Life
 from tests.manager.web.test_pages import versioned
 from tests.support.console import MARKUP
+from tests.support.permit.excess import left_behind
 
 
 def serve(served, permit: Manifest | None, gap: str = "", records: Found | None = None) -> None:
@@ -89,3 +94,24 @@ async def test_each_page_says_that_a_permit_is_overdue(served, path: str) -> Non
     serve(served, Life().active().permit)
     text = (await served.client.get(path)).text
     assert ("Overdue, end not recorded" in text, "in 0s" in text) == (True, False)
+
+
+@pytest.mark.parametrize(
+    ("namespace", "may_list", "shown"), [("solar", False, False), ("wind", False, True), ("wind", True, False)]
+)
+async def test_the_overview_reports_an_object_of_a_record_that_may_exist(
+    served, monkeypatch: pytest.MonkeyPatch, namespace: str, may_list: bool, shown: bool
+) -> None:
+    monkeypatch.setattr(overview, "read_subjects", AsyncMock(return_value=Subjects([], [])))
+    monkeypatch.setattr(remains, "list_records", AsyncMock(return_value=[record(left_behind(namespace).permit)]))
+    if not may_list:
+        served.viewer.cluster.any_version = AsyncMock(side_effect=Forbidden("no list"))
+    response = await served.client.get("/overview")
+    assert (response.status_code, "extra (created)" in response.text) == (200, shown)
+
+
+@pytest.mark.parametrize("namespace", ["solar", "wind"])
+async def test_the_page_of_a_record_warns_only_of_objects_in_other_namespaces(served, namespace: str) -> None:
+    serve(served, None, records=Found([record(left_behind(namespace).permit)]))
+    text = (await served.client.get("/permits/solar/inc-1042")).text
+    assert ('id="AccessMayRemain"' in text, "at its end: RoleBinding" in text) == (namespace == "wind", True)

@@ -8,6 +8,7 @@ from copyhold.apis.copyhold.resourcepermit import KIND
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import MANAGED, ORIGIN_PREFIX, RBAC, Key
 from copyhold.policy.findings.collect import findings
+from copyhold.policy.findings.permits import Remains
 from copyhold.policy.permits.audit.excess import excess_of
 from copyhold.policy.permits.audit.period import period_of
 from copyhold.policy.permits.phases.manager_steps import retain
@@ -17,7 +18,7 @@ from copyhold.policy.permits.revocation.remains import Query, remaining, search_
 from copyhold.policy.permits.revocation.sessions import session_warning
 from copyhold.policy.ssa.origin import origin_value
 from tests.manager.permits.lifecycle import BOB, Life
-from tests.support.permit.excess import widened
+from tests.support.permit.excess import left_behind, widened
 
 
 def test_a_finding_is_urgent_at_first_and_then_a_note() -> None:
@@ -31,6 +32,36 @@ def test_a_finding_is_urgent_at_first_and_then_a_note() -> None:
     life.take((status, last_entry(status)))
     assert found() == {"GrantsWidened": "NOTE", "AccessMayRemain": "ACCESS"}
     assert found(days=1) == {"GrantsWidened": "NOTE", "AccessMayRemain": "NOTE"}
+
+
+@pytest.mark.parametrize(
+    ("life", "expected"),
+    [
+        pytest.param(left_behind("solar"), [], id="deleted"),
+        pytest.param(left_behind("wind"), ["ACCESS wind"], id="elsewhere"),
+        pytest.param(left_behind("solar", "wind"), ["ACCESS wind"], id="both"),
+        pytest.param(left_behind("solar", count=51), ["ACCESS solar"], id="not all are listed"),
+        pytest.param(left_behind("solar", unchecked=["Secrets in wind"]), ["NOTE solar"], id="not all are checked"),
+    ],
+)
+@pytest.mark.parametrize("is_recorded", [False, True])
+def test_a_deleted_object_is_no_finding(life: Life, expected: list[str], is_recorded: bool) -> None:
+    permit = Parent(KIND, life.permit)
+    remains = Remains([permit]) if is_recorded else Remains(deleted=frozenset({Key(RBAC, "RoleBinding", "solar", "extra")}))
+    found = findings([] if is_recorded else [permit], life.now, remains=remains)
+    assert [" ".join((each.urgency.name, *each.places.names)) for each in found] == expected
+    assert not any("solar/extra" in each.detail for each in found)
+    assert "access may remain" in [each.label for each in excess_of(life.status)]
+
+
+def test_nothing_remains_if_the_search_covered_only_the_deleted_namespace() -> None:
+    life = left_behind("solar", kind="ResourcePermitTemplate", count=51, unchecked=["Secrets in solar"])
+    assert not findings([], life.now, remains=Remains([Parent(KIND, life.permit)]))
+
+
+def test_a_permit_beside_its_record_is_one_finding() -> None:
+    permit = Parent(KIND, (life := left_behind("wind")).permit)
+    assert len(findings([permit], life.now, remains=Remains([permit]))) == 1
 
 
 @pytest.mark.parametrize("field", ["active", "transitions"])

@@ -80,10 +80,13 @@ def test_status_reports_the_access_that_remains_of_a_recorded_permit(permits: Pe
     stage.create(role_binding("runner", other, "cluster-admin", stage.account.user))
     target = role_binding("temporary", other, "admin", permits.alice)
     given(permits, permits.global_template("admin", group(target), keepFor="30d"))
-    stage.create(role_binding("extra", other, "admin", permits.alice))
+    extra = role_binding("extra", other, "admin", permits.alice)
+    stage.create(extra)
     stage.gone(delete_namespace(permits), timeout=60)
-    result = CliRunner().invoke(main, ["status", "-n", other, "--kubeconfig", str(server.kubeconfig(tmp_path / "admin"))])
-    assert "extra (created)" in result.output
+    words = ["status", "-n", other, "--kubeconfig", str(server.kubeconfig(tmp_path / "admin"))]
+    assert "extra (created)" in CliRunner().invoke(main, words).output
+    stage.api.delete(extra).expect(200)
+    assert "extra (created)" not in CliRunner().invoke(main, words).output
 
 
 @pytest.mark.parametrize("recovers", [True, False])

@@ -1,7 +1,10 @@
 """A permit whose role has grown."""
 
 from copyhold.policy.permits.permissions.widening import widen
-from tests.manager.permits.lifecycle import GRANT, Life
+from copyhold.policy.permits.phases.schedule import with_active
+from copyhold.policy.permits.revocation.outcome import last_entry
+from copyhold.policy.permits.revocation.remains import search_result
+from tests.manager.permits.lifecycle import BOB, GRANT, Life
 
 
 def widened(resource: str = "secrets", namespace: str = "solar") -> Life:
@@ -9,3 +12,13 @@ def widened(resource: str = "secrets", namespace: str = "solar") -> Life:
     life = Life().active()
     change = widen(life.status, [GRANT | {"resources": [resource], "namespace": namespace}], ["Role solar/reader"])
     return life.take((change.status, change.step))
+
+
+def left_behind(*namespaces: str, kind: str = "GlobalResourcePermitTemplate", **more: object) -> Life:
+    """An ended permit in solar with cluster-wide grants, which reports the RoleBinding `extra` in these namespaces."""
+    life = Life().active().ask("Expired", BOB)
+    life.permit["spec"]["template"]["kind"] = kind
+    life.status["grants"] = [{"subject": "User/alice", "verbs": ["*"], "apiGroups": ["*"], "resources": ["*"]}]
+    objects = [{"kind": "RoleBinding", "namespace": each, "name": "extra", "change": "Created"} for each in namespaces]
+    status = with_active(life.status, {"remains": search_result(objects, []) | more})
+    return life.take((status, last_entry(status)))
