@@ -1,17 +1,17 @@
 """Describes how a permit has ended, and what remains of it, for lists, reports and the console."""
 
-import math
+from datetime import datetime
 from typing import NamedTuple
 
 from copyhold.apis.copyhold.permitstatus import ActorType, Phase
 from copyhold.apis.meta import Key, Manifest
-from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.kube.timestamps import parse_time, span
 from copyhold.policy.permits.approval.actors import same
 from copyhold.policy.permits.audit.period import period_of
-from copyhold.policy.permits.phases.schedule import ENDED, UNDECIDED, active_of, holds
+from copyhold.policy.permits.phases.schedule import ENDED, GIVING, UNDECIDED, active_of, holds, seconds_left
 from copyhold.policy.permits.reasons import TransitionReason
 from copyhold.policy.permits.revocation.outcome import REVOCATION_GRACE
-from copyhold.policy.permits.revocation.remains import titles
+from copyhold.policy.permits.revocation.remains import described
 
 _CAUSES: dict[str, str] = {
     TransitionReason.EXPIRED: "ended on time",
@@ -28,7 +28,7 @@ _CAUSES: dict[str, str] = {
 
 
 class Ending(NamedTuple):
-    """The end of a permit. Everything is empty while it has not ended."""
+    """The end of a permit. Everything is empty while it has not ended, and is not overdue."""
 
     summary: str = ""  # such as `revoked by bob`
     by: str = ""  # empty if the controller has ended it
@@ -41,13 +41,23 @@ class Ending(NamedTuple):
         return f"{self.summary}: {self.message}" if self.message else self.summary
 
 
-def ending_of(permit: Manifest) -> Ending:
-    """The end is the first entry with a final phase. Later entries only report its outcome."""
+def is_overdue(permit: Manifest, now: datetime) -> bool:
+    """Whether the permit's time is over, and the controller should have recorded its end by now."""
+    status = permit.get("status") or {}
+    has_end = status.get("phase") in GIVING and bool(active_of(status).get("until"))
+    return has_end and seconds_left(permit, now - REVOCATION_GRACE) is None
+
+
+def ending_of(permit: Manifest, now: datetime | None = None) -> Ending:
+    """The end is the first entry with a final phase. Later entries only report its outcome.
+
+    Pass `now` only for a live permit. One in an export may have ended on time since then.
+    """
     status = permit.get("status") or {}
     entries = status.get("transitions") or ()
     index = next((index for index, each in enumerate(entries) if each["type"] in ENDED), None)
     if index is None:
-        return Ending()
+        return Ending("overdue, end not recorded") if now and is_overdue(permit, now) else Ending()
     entry, search = entries[index], active_of(status).get("remains") or {}
     by = "" if entry["actor"].get("type") == ActorType.SYSTEM else str(entry["actor"]["name"])
     summary = _cause(permit, entry, entries[index - 1]["type"] if index else Phase.CREATED) + (by and f" by {by}")
@@ -58,7 +68,7 @@ def ending_of(permit: Manifest) -> Ending:
         by=by,
         reason=str(entry["reason"]),
         message=str(entry.get("message") or ""),
-        remains=(*_unrevoked(status), *_found(search)),
+        remains=(*_unrevoked(status), *described(search)),
         unchecked=tuple(map(str, search.get("unchecked") or ())),
     )
 
@@ -78,7 +88,7 @@ def _lateness(status: Manifest) -> str:
     if not until or not end:
         return "time over" if until else ""
     delay = parse_time(end) - parse_time(until)
-    return f"overdue, revocation confirmed {math.ceil(delay.total_seconds() / 60)}m late" if delay > REVOCATION_GRACE else ""
+    return f"overdue, revocation confirmed {span(delay)} late" if delay > REVOCATION_GRACE else ""
 
 
 def _unrevoked(status: Manifest) -> list[str]:
@@ -87,9 +97,3 @@ def _unrevoked(status: Manifest) -> list[str]:
         return [f"{count} targets (not revoked)"]
     keys = (Key("", each["kind"], each.get("namespace", ""), each["name"]) for each in status.get("processedItems") or ())
     return [f"{key} (not revoked)" for key in keys]
-
-
-def _found(search: Manifest) -> list[str]:
-    names = titles(search.get("objects") or ())
-    more = search.get("count", 0) - len(names)
-    return [*names, f"{more} more objects"] if more > 0 else names

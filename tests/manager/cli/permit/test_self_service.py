@@ -240,6 +240,15 @@ def test_a_transition_falls_back_to_the_annotation(opened: Open, one: Manifest, 
     assert cluster.forbidden_writes == 0
 
 
+@pytest.mark.parametrize("words", [["expire"], ["deny"], ["approve", "--yes"]], ids=" ".join)
+def test_a_transition_can_be_repeated_after_the_webhook_was_absent(opened: Open, words: list[str]) -> None:
+    cluster = opened(requested(), keys(), forbidden=("status",), admission=False)
+    assert "then try again" in call(*words, "incident-1042").stderr
+    cluster.admission = True
+    result = call(*words, "incident-1042")
+    assert (result.exit_code, result.stderr) == (0, "")
+
+
 @pytest.mark.parametrize("forbidden", [("",), ("status",)])
 def test_a_permit_is_ended_although_access_reviews_fail(opened: Open, forbidden: tuple[str, ...]) -> None:
     opened(active(), forbidden=forbidden, refused={"SelfSubjectAccessReview": Forbidden("no reviews")})
@@ -344,3 +353,10 @@ def test_to_review_fails_if_the_webhook_does_not_answer(opened: Open, monkeypatc
     opened(requested())
     monkeypatch.setattr(FakeCluster, "merge_patch", down)
     assert call("list", "--to-review").exit_code == 1
+
+
+def test_a_request_does_not_try_to_read_a_forbidden_template(opened: Open) -> None:
+    """`permit activity` would flag the refusal."""
+    hidden = template(namespace="")
+    cluster = opened(offered=[hidden], refused={hidden["kind"]: Forbidden("no get")})
+    assert (call("request", "pod-reader").exit_code, cluster.refused_gets) == (0, 0)
