@@ -117,7 +117,7 @@ charts:
 allowServiceAccounts: []
 
 # The preset for a managed cluster: eks, gke, aks or openshift. If it is empty, the controller detects the platform, and only
-# reserves its namespaces. `none` reserves none. A change adds or prunes targets there: preview it with `copyhold plan --platform`.
+# reserves its namespaces. `none` reserves none. A change adds or prunes targets there: preview it with `copyhold plan --values`.
 platform: ""
 
 # With `platform: eks`, the names of the IAM roles whose session names count as different reviewers. `*` matches any text.

@@ -19,7 +19,6 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from copyhold.apis.problems import Problem
-from copyhold.manager.cli.help_sections import ControllerOption, Sectioned
 from copyhold.manager.cli.kubectl_syntax import command_first, in_click_syntax
 from copyhold.manager.cli.outage import error_lines
 from copyhold.manager.common.frontends import MANAGER as MANAGER
@@ -87,7 +86,6 @@ context_option = click.option("--context", metavar="NAME", help="The kubeconfig 
 default_account_option = click.option(
     "--default-service-account",
     "default_account",
-    cls=ControllerOption,
     type=account,
     metavar="NAMESPACE/NAME",
     help="The ServiceAccount for cluster-scoped parents that do not set spec.serviceAccount.",
@@ -95,7 +93,6 @@ default_account_option = click.option(
 allowed_accounts_option = click.option(
     "--allow-service-account",
     "allowed_accounts",
-    cls=ControllerOption,
     type=account,
     metavar="NAMESPACE/NAME",
     multiple=True,
@@ -103,7 +100,6 @@ allowed_accounts_option = click.option(
 )
 tenant_targets_option = click.option(
     "--max-tenant-targets",
-    cls=ControllerOption,
     type=click.IntRange(min=1),
     default=MAX_TENANT_TARGETS,
     show_default=True,
@@ -244,7 +240,6 @@ def own_namespace() -> str:
 
 namespace_option = click.option(
     "--namespace",
-    cls=ControllerOption,
     default=own_namespace,
     metavar="NAME",
     show_default="the Pod's namespace, or copyhold-system",
@@ -270,7 +265,7 @@ def usage_is_1() -> Iterator[None]:
         raise Misused(error.format_message(), error.ctx) from error
 
 
-class Strict(Sectioned):
+class Strict(click.Command):
     """A command in which a usage error exits with 1, because 2 means something else."""
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:

@@ -9,8 +9,16 @@ from copyhold.apis.problems import Forbidden, Gone, Invalid
 from copyhold.manager.cli.common import say
 from copyhold.manager.kube.interfaces import Cluster, ClusterReader
 from copyhold.manager.kube.platform import with_platform
-from copyhold.manager.kube.published_settings import NAME, controller_account, controller_namespace, read_binding, read_settings
+from copyhold.manager.kube.published_settings import (
+    NAME,
+    controller_account,
+    controller_namespace,
+    installed_namespace,
+    read_binding,
+    read_settings,
+)
 from copyhold.manager.transport.agent import VERSION
+from copyhold.policy.chart_values import ChartValues
 from copyhold.policy.published_settings import PublishedSettings, combine
 from copyhold.policy.settings import ControllerSettings
 
@@ -27,13 +35,25 @@ async def controller_settings(cluster: Cluster, settings: ControllerSettings) ->
         for name, kind in combined.disputed.items():
             if name not in settings.explicit:
                 fault = f"ConfigMap {namespace}/{NAME}: the controllers differ in {to_camel(name)}"
-                say(f"copyhold: warning: {fault}, and the value for {kind.kind}s is used: for other parents, pass the flag")
+                say(f"copyhold: warning: {fault}, and the value for {kind.kind}s is used: for other parents, use --values")
     settings = settings.with_flags(**{name: value for name, value in values.items() if name not in settings.explicit})
     if "platform" in values:
         return settings
     try:
         return await with_platform(cluster, settings)
     except Forbidden:  # the note about the unknown settings covers this one
+        return settings
+
+
+async def release_settings(cluster: Cluster, settings: ControllerSettings, values: ChartValues) -> ControllerSettings:
+    """The settings that the cluster's controller would have with these chart values. Raises Unavailable."""
+    settings = values.applied_to(settings.with_flags(namespace=await installed_namespace(cluster) or None))
+    try:
+        return await with_platform(cluster, settings)
+    except Forbidden as problem:
+        if problem.unauthenticated:
+            raise
+        say(f"copyhold: note: the platform is not detected, so its namespaces are not reserved: {problem}")
         return settings
 
 
@@ -58,5 +78,5 @@ async def find_controllers(cluster: ClusterReader) -> tuple[str, Sequence[Publis
 
 
 def _note_unknown(cause: str) -> None:
-    remedy = "pass them as flags, or run this version of the controller with its roles"
+    remedy = "run this version of the controller with its roles, or give plan, render, explain and rbac the chart's --values"
     say(f"copyhold: note: the controller's settings are unknown ({cause}): {remedy}")

@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from copyhold.manager.cli.common import Progress, failing_plainly, in_loop, plain, say
-from copyhold.manager.cli.help_sections import Sectioned
 from copyhold.manager.cli.plan_sources import PlanSources, looking, source_options
 from copyhold.policy.kube.deep_json import expanded
 
@@ -26,8 +25,15 @@ LONGEST = 80
 """The maximum length of the Template source text that is shown."""
 
 
-@click.command(cls=Sectioned)
-@click.option("-n", "place", default="", metavar="NAMESPACE", help="The namespace of the object, and the default for the files.")
+@click.command()
+@click.option(
+    "-n",
+    "--namespace",
+    "place",
+    default="",
+    metavar="NAMESPACE",
+    help="The namespace of the object, and the default for the files.",
+)
 @source_options
 @click.option(
     "-o", "--output", type=click.Choice(["text", "json", "yaml"]), default="text", show_default=True, help="The output format."

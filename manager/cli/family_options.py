@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING
 import click
 
 from copyhold.manager.cli.common import FILE, account
-from copyhold.manager.cli.help_sections import ControllerOption
 from copyhold.policy.defaults import TEMPLATE_STEPS
 
 if TYPE_CHECKING:
@@ -45,7 +44,6 @@ def _tenants(_context: click.Context, _param: click.Parameter, word: str | None)
 
 tenants_option = click.option(
     "--tenants",
-    cls=ControllerOption,
     type=click.Choice(["copyhold", "capsule"]),
     callback=_tenants,
     help="Use the Tenants of Copyhold or those of Capsule. Default: copyhold.",
@@ -58,19 +56,9 @@ family_option = click.option(
     callback=_families,
     help="Also serve this API group of Stakater's Template Operator. Can be repeated.",
 )
-assumed_family_option = click.option(
-    "--family",
-    "families",
-    cls=ControllerOption,
-    type=click.Choice(FAMILIES),
-    multiple=True,
-    callback=lambda context, param, words: _families(context, param, words) if words else None,
-    help="Assume that the controller serves this API group of Template Operator. Can be repeated. Default: all of them.",
-)
 template_account_option = click.option(
     "--template-service-account",
     "template_account",
-    cls=ControllerOption,
     type=account,
     metavar="NAMESPACE/NAME",
     help="The ServiceAccount that applies all Template instances of stakater-v1 and stakater-legacy.",
@@ -78,14 +66,12 @@ template_account_option = click.option(
 template_v2_account_option = click.option(
     "--template-v2-service-account",
     "template_v2_account",
-    cls=ControllerOption,
     type=account,
     metavar="NAMESPACE/NAME",
     help="The ServiceAccount that applies all Template instances of stakater-v2.",
 )
 helm_option = click.option(
     "--helm",
-    cls=ControllerOption,
     type=FILE,
     metavar="FILE",
     multiple=True,
@@ -94,7 +80,6 @@ helm_option = click.option(
 chart_addresses_option = click.option(
     "--chart-address",
     "chart_addresses",
-    cls=ControllerOption,
     metavar="CIDR",
     multiple=True,
     callback=_networks,
@@ -102,13 +87,11 @@ chart_addresses_option = click.option(
 )
 digest_mismatch_option = click.option(
     "--allow-chart-digest-mismatch/--no-allow-chart-digest-mismatch",
-    cls=ControllerOption,
     is_flag=True,
     help="Accept a chart archive that does not match the digest in its repository's index, as helm does, and log a warning.",
 )
 template_steps_option = click.option(
     "--max-template-steps",
-    cls=ControllerOption,
     type=click.IntRange(min=1, max=10**15),
     metavar="STEPS",
     default=TEMPLATE_STEPS,

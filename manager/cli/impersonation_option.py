@@ -4,7 +4,6 @@ import re
 
 import click
 
-from copyhold.manager.cli.help_sections import ControllerOption
 from copyhold.policy.defaults import IMPERSONATION
 
 EVERY = "*/*"
@@ -23,7 +22,6 @@ def _entries(_context: click.Context, _param: click.Parameter, entries: tuple[st
 impersonation_option = click.option(
     "--may-impersonate",
     "impersonation",
-    cls=ControllerOption,
     multiple=True,
     default=IMPERSONATION,
     callback=_entries,

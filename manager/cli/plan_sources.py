@@ -9,38 +9,17 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from functools import wraps
 from importlib import import_module
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import click
 
 from copyhold.apis.problems import Invalid
 from copyhold.apis.reasons import Reason
-from copyhold.manager.cli.common import (
-    Misused,
-    allowed_accounts_option,
-    cluster_options,
-    connect,
-    default_account_option,
-    file_options,
-    impersonation,
-    namespace_option,
-    say,
-    tenant_targets_option,
-)
-from copyhold.manager.cli.family_options import (
-    assumed_family_option,
-    chart_addresses_option,
-    digest_mismatch_option,
-    helm_option,
-    template_account_option,
-    template_steps_option,
-    template_v2_account_option,
-    tenants_option,
-)
-from copyhold.manager.cli.impersonation_option import impersonation_option
-from copyhold.manager.cli.platform_options import platform_option
+from copyhold.manager.cli.common import FILE, Misused, cluster_options, connect, file_options, impersonation, plain, say
+from copyhold.manager.cli.family_options import chart_addresses_option, helm_option
 from copyhold.manager.cli.settings_flags import with_settings
 from copyhold.manager.render.wire import WorkerLimits
+from copyhold.policy.defaults import IMPERSONATION
 
 if TYPE_CHECKING:
     from copyhold.manager.client.inspect.plan import Planner
@@ -48,6 +27,7 @@ if TYPE_CHECKING:
     from copyhold.manager.kube.client import ApiCluster
     from copyhold.manager.kube.interfaces import Cluster, ClusterReader, Resource
     from copyhold.manager.render.pool import Renderer
+    from copyhold.policy.chart_values import ChartValues
     from copyhold.policy.settings import ControllerSettings
     from copyhold.policy.tenancy import TenantSource
 
@@ -56,6 +36,7 @@ files_option = file_options(
 )
 files_namespace_option = click.option(
     "-n",
+    "--namespace",
     "files_namespace",
     default="",
     metavar="NAMESPACE",
@@ -69,6 +50,15 @@ validate_option = click.option(
     help="Without a cluster, check the rendered objects against the built-in schemas and the CRDs in the files.",
 )
 
+_values_option = click.option(
+    "--values",
+    "values_file",
+    type=FILE,
+    metavar="FILE",
+    help="A file of values for Copyhold's Helm chart, from which the controller's settings are taken. An omitted value has the "
+    "chart's default. Default: the settings that the controller has published in the cluster.",
+)
+
 _PLACES = ("paths", "kubeconfig", "context")
 
 
@@ -76,31 +66,41 @@ def source_options(command: Callable[..., None]) -> Callable[..., None]:
     """Add the options from which a `PlanSources` is built."""
 
     @wraps(command)
-    def checked(**given: Any) -> None:
+    def checked(controller: ControllerSettings, values_file: str | None, **given: Any) -> None:
         if impersonation()[0] is not None and PlanSources(**{name: given[name] for name in _PLACES}).offline:
             raise Misused("--as needs a cluster, but -f alone reads none: add --context")
-        command(**given)
+        if values_file == "-" and "-" in given["paths"]:
+            raise Misused("--values and -f cannot both read standard input: name a file for one of them")
+        values = None if values_file is None else _read_values(values_file)
+        command(controller=controller.with_defaults(impersonation=IMPERSONATION), values=values, **given)
 
-    cluster = (
-        files_option,
-        cluster_options,
-        default_account_option,
-        allowed_accounts_option,
-        impersonation_option,
-        namespace_option,
-    )
-    charts = (helm_option, chart_addresses_option, digest_mismatch_option)
-    templates = (assumed_family_option, template_account_option, template_v2_account_option, template_steps_option)
     decorated: Callable[..., None] = with_settings(assumed=True)(checked)
-    for option in reversed((*cluster, platform_option, tenants_option, tenant_targets_option, *templates, *charts)):
+    for option in reversed((files_option, cluster_options, _values_option, helm_option, chart_addresses_option)):
         decorated = option(decorated)
     return decorated
+
+
+def _read_values(path: str) -> ValuesFile:
+    from copyhold.manager.dryrun.files import name_of, parse_one, read_text
+    from copyhold.policy.chart_values import chart_values
+
+    try:
+        return ValuesFile(path, chart_values(name_of(path), parse_one(name_of(path), read_text(path))))
+    except Invalid as problem:
+        raise Misused(f"--values: {plain(str(problem))}") from problem
 
 
 def _assumed_settings() -> ControllerSettings:
     from copyhold.policy.settings import assumed_settings
 
     return assumed_settings()
+
+
+class ValuesFile(NamedTuple):
+    """The file of `--values`."""
+
+    path: str
+    content: ChartValues
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -114,12 +114,15 @@ class PlanSources:
     validate: bool = True
     render_only: bool = False
     deleted: tuple[str, ...] = ()
+    values: ValuesFile | None = None
     controller: ControllerSettings = field(default_factory=_assumed_settings)
 
     async def with_settings_of(self, cluster: Cluster) -> PlanSources:
-        """These options, with the controller's value of each setting that no flag has set. Raises Unavailable."""
-        from copyhold.manager.cli.controller_settings import controller_settings
+        """These options, with the settings of the cluster's controller, unless `values` replaces them. Raises Unavailable."""
+        from copyhold.manager.cli.controller_settings import controller_settings, release_settings
 
+        if self.values is not None:
+            return replace(self, controller=await release_settings(cluster, self.controller, self.values.content))
         unknown = self.controller.with_defaults(impersonation=())  # only the controller knows the roles of its cluster
         return replace(self, controller=await controller_settings(cluster, unknown))
 
@@ -132,7 +135,8 @@ class PlanSources:
 
         unused = Identity("default", "default") if self.render_only and self.offline else None
         accounts = by_family(unused, unused) | example_accounts(self.paths)
-        return self.controller.with_example(accounts, example_tenants(self.paths)).with_defaults(default_account=unused)
+        controller = self.values.content.applied_to(self.controller) if self.values and self.offline else self.controller
+        return controller.with_example(accounts, example_tenants(self.paths)).with_defaults(default_account=unused)
 
     @property
     def places(self) -> str:
@@ -140,7 +144,8 @@ class PlanSources:
         files = [("-f", path) for path in self.paths]
         if files and self.files_namespace:
             files.append(("-n", self.files_namespace))
-        options = (*files, ("--kubeconfig", self.kubeconfig), ("--context", self.context))
+        values = self.values.path if self.values else None
+        options = (*files, ("--kubeconfig", self.kubeconfig), ("--context", self.context), ("--values", values))
         return " ".join(f"{flag} {shlex.quote(value)}" for flag, value in options if value is not None)
 
     @property
@@ -164,7 +169,7 @@ async def looking(view: PlanSources, progress: Callable[[str], None], *, needs_p
             cluster = await stack.enter_async_context(connect(view.kubeconfig, view.context))
             view = await view.with_settings_of(cluster)
             found = await with_custom_namespaces(found, view, cluster, strict=needs_parent)
-        renderer = Renderer(limits=WorkerLimits.of(view.controller))
+        renderer = Renderer(limits=WorkerLimits.of(view.settings))
         stack.push_async_callback(renderer.close)
         if needs_parent:
             # The start of the worker and the import of the planner take about equally long.
@@ -299,7 +304,7 @@ def _note_ignored_tenants(found: Sequence[Found], used: TenantSource) -> None:
 
     other, group = ("copyhold", GROUP) if used == "capsule" else ("capsule", capsule.GROUP)
     if item := next((item for item in found if Ref.of(item.manifest).key[:2] == (group, "Tenant")), None):
-        say(f"copyhold: note: {item.where}: the Tenants of {group} are ignored: to use them, set --tenants {other}")
+        say(f"copyhold: note: {item.where}: the Tenants of {group} are ignored: to use them, set `tenants: {other}` in --values")
 
 
 async def _check_permit_templates(found: Sequence[Found], renderer: Renderer) -> None:

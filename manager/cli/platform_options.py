@@ -7,8 +7,6 @@ from typing import TYPE_CHECKING
 
 import click
 
-from copyhold.manager.cli.help_sections import ControllerOption
-
 if TYPE_CHECKING:
     from copyhold.policy.platforms import Preset
 
@@ -32,7 +30,6 @@ def _role_pattern(text: str) -> str:
 
 platform_option = click.option(
     "--platform",
-    cls=ControllerOption,
     type=click.Choice(PLATFORMS),
     callback=_preset,
     help="The preset for a managed cluster. Default: only the reserved namespaces of the platform that the cluster's API shows.",

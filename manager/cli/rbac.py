@@ -11,7 +11,6 @@ import click
 from copyhold.apis.problems import Invalid
 from copyhold.apis.reasons import Reason
 from copyhold.manager.cli.common import account, connect, failing_plainly, in_loop, say
-from copyhold.manager.cli.help_sections import Sectioned
 from copyhold.manager.cli.plan_sources import (
     PlanSources,
     files_namespace_option,
@@ -29,7 +28,7 @@ _NO_INVENTORY = (
 )
 
 
-@click.command(cls=Sectioned)
+@click.command()
 @source_options
 @files_namespace_option
 @click.option(

@@ -7,7 +7,6 @@ from inspect import cleandoc
 import click
 
 from copyhold.manager.cli.commands import main
-from copyhold.manager.cli.help_sections import ADVANCED, ADVANCED_TEXT, sections
 
 INTRODUCTION = """# Command line
 
@@ -50,9 +49,8 @@ def _section(context: click.Context) -> Iterator[str]:
                 for name, each in sorted(command.commands.items())
             ],
         )
-    for title, records in sections(context, command.params).items():
-        if title == ADVANCED:
-            yield f"**{title}.** {_escaped(ADVANCED_TEXT)}"
+    options = (param for param in command.params if isinstance(param, click.Option))
+    if records := [record for option in options if (record := option.get_help_record(context))]:
         yield _table("Option | Description", [(f"`{flags.replace('|', ', ')}`", text) for flags, text in records])
 
 

@@ -6,12 +6,11 @@ from typing import Any
 import click
 
 from copyhold.manager.cli.common import failing_plainly, plain, say
-from copyhold.manager.cli.help_sections import Sectioned
 from copyhold.manager.cli.plan import plan_with_progress
 from copyhold.manager.cli.plan_sources import PlanSources, files_namespace_option, source_options, validate_option
 
 
-@click.command(cls=Sectioned)
+@click.command()
 @source_options
 @files_namespace_option
 @validate_option

@@ -43,6 +43,7 @@ def test_the_pull_request_check_fails_only_on_an_error(kubectl: Path, tmp_path: 
     (folder / "kustomization.yaml").write_text("resources: [tenant.yaml, parent.yaml]")
     (folder / "tenant.yaml").write_text(FILES["tenant.yaml"])
     (folder / "parent.yaml").write_text(FILES["team-info.yaml"].replace("tenant.metadata.name", expression))
+    (tmp_path / "copyhold-values.yaml").write_text("")
     path = os.pathsep.join([str(Path(sys.executable).parent), str(kubectl.parent), "/usr/bin", "/bin"])
     done = subprocess.run(
         ["bash", "-c", FILES["check.sh"]], cwd=tmp_path, env={"PATH": path}, capture_output=True, timeout=scaled(60), check=False

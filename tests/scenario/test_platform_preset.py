@@ -7,6 +7,7 @@ from copyhold.manager.cli.commands import main
 from copyhold.policy.platforms import PRESETS, detected_preset
 from tests.scenario.removal.manifests import binding, claim, confirm, deleted, exists, reports
 from tests.support.api import ref
+from tests.support.chart_values import values_flag
 from tests.support.stage import VERSION, config_map, group
 
 OPENSHIFT = PRESETS["openshift"]
@@ -132,8 +133,9 @@ spec:
 """
 
 
-@pytest.mark.parametrize("flags", [[], ["--platform", "gke"]])
-def test_a_plan_without_a_cluster_needs_the_flag(flags):
+@pytest.mark.parametrize("platform", ["", "gke"])
+def test_a_plan_without_a_cluster_needs_the_chart_value(tmp_path, platform):
+    flags = [values_flag(tmp_path, platform=platform)] if platform else []
     result = CliRunner().invoke(main, ["plan", "-f", "-", *flags], input=FILES)
     assert "GlobalTenantResource" in result.stdout
     assert ("gke-managed-cim" in result.output) == (not flags)

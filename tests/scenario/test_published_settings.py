@@ -3,6 +3,7 @@
 import json
 import re
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 from click.testing import CliRunner, Result
@@ -12,6 +13,7 @@ from copyhold.manager.cli.commands import main
 from tests.realserver.access import Access
 from tests.support.api import Manifest, eventually, ref
 from tests.support.capsule import TENANT_CRD, membership
+from tests.support.chart_values import values_flag
 from tests.support.controller_rbac import FAMILIES, NAMESPACE
 from tests.support.embedded import beside
 from tests.support.manifests import manifests_in
@@ -96,10 +98,10 @@ def test_plan_of_the_tutorials_quota_uses_the_default_service_account(cluster: P
 
 
 @pytest.mark.soak
-def test_plan_uses_capsules_tenants_if_the_controller_does(cluster: Place) -> None:
+def test_plan_uses_capsules_tenants_if_the_controller_does(cluster: Place, tmp_path: Path) -> None:
     start(cluster, "capsule")
     apply_quota(cluster, "wind-dev")
-    overridden = call(cluster, "administrator", "plan", "--tenants=copyhold")
+    overridden = call(cluster, "administrator", "plan", values_flag(tmp_path, tenants="copyhold"))
     assert (overridden.exit_code, "wind-dev/default-quota" in overridden.stdout) == (2, True), overridden.output
     for user in ("administrator", "capsule-platform"):
         planned = call(cluster, user, "plan")

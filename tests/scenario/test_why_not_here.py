@@ -11,6 +11,7 @@ from copyhold.manager.cli.commands import main
 from copyhold.manager.client.overview import controller_health
 from copyhold.manager.client.overview.controller_health import ControllerHealth, Health
 from tests.support.api import eventually, ref
+from tests.support.chart_values import values_flag
 from tests.support.rbac import allowed
 from tests.support.shared_console import sharing
 from tests.support.stage import VERSION, config_map, group
@@ -57,7 +58,7 @@ def entry(platform, parent, namespace):
     return next((each["state"], each["cause"]) for each in listed if each["name"] == parent["metadata"]["name"])
 
 
-def test_a_misspelled_label_and_then_a_cordon_are_named(stage, platform):
+def test_a_misspelled_label_and_then_a_cordon_are_named(stage, platform, tmp_path):
     parent, served, shop = distribute(stage)
     title = f"GlobalTenantResource {parent['metadata']['name']}"
     cause = f"spec.resources[0].namespaceSelector needs {stage.mark}=prod, and the namespace has {stage.mark}=prd"
@@ -83,13 +84,12 @@ def test_a_misspelled_label_and_then_a_cordon_are_named(stage, platform):
 
 
 @pytest.mark.e2e
-def test_a_missing_source_and_a_missing_namespace_are_named(stage, platform):
+def test_a_missing_source_and_a_missing_namespace_are_named(stage, platform, tmp_path):
     parent, served, _ = distribute(stage)
     stage.edit(parent, resources=[{"namespaceNames": {"include": [served]}} | copy_of("absent", stage.home)])
     stage.ready(parent)
-    output = platform(
-        f"explain cm/absent -n {served} --default-service-account {stage.account.namespace}/{stage.account.name}", 1
-    )
+    values = values_flag(tmp_path, defaultServiceAccount={"existing": f"{stage.account.namespace}/{stage.account.name}"})
+    output = platform(f"explain cm/absent -n {served} {values}", 1)
     assert "does not render it here" in output
     assert f"{stage.home}/absent" in output
     assert "the namespace does not exist" in platform(f"explain cm/absent -n {stage.name('typo')}", 1)

@@ -23,6 +23,7 @@ from tests.compatibility.folder import run_permit
 from tests.compatibility.record_data import NAMESPACE, is_ready, permit, reaches
 from tests.compatibility.recordings import HERE
 from tests.support.api import Api, eventually, ref
+from tests.support.chart_values import templates_as, values_flag
 from tests.support.permit.activity import event, exported, lines
 from tests.support.permit.ended import ended_permit
 from tests.support.receiver import Receiver
@@ -78,7 +79,7 @@ def _of_parents(api: Api, kubeconfig: Path) -> set[str]:
     )
     api.delete(leaving).expect(200, 202)
     eventually(lambda: api.get(config_map("leaving", namespace=NAMESPACE)).body["metadata"]["deletionTimestamp"])
-    flags = (f"--kubeconfig={kubeconfig}", "--template-service-account=platform/runner")
+    flags = (f"--kubeconfig={kubeconfig}", values_flag(kubeconfig.parent, **templates_as("platform/runner")))
     return {key for line in OF_PARENTS for key in _printed(line, *flags)} | _printed("status -o json", flags[0])
 
 

@@ -5,6 +5,7 @@ from click.testing import CliRunner
 
 from copyhold.manager.cli.commands import main
 from tests.support.api import eventually, ref
+from tests.support.chart_values import values_flag
 from tests.support.embedded import beside
 from tests.support.policies import refused
 from tests.support.process import place as places
@@ -45,11 +46,11 @@ def test_only_the_platforms_controllers_complete_a_namespace_or_service_account(
     controller.merge_patch(targets[1], {"imagePullSecrets": [{"name": "registry"}]}).expect(200)
 
 
-def test_plan_uses_the_published_preset_unless_a_flag_is_set(place, tmp_path):
+def test_plan_uses_the_published_preset_unless_it_gets_chart_values(place, tmp_path):
     place.api.create(ref("v1", "Namespace", "openshift-dns")).expect(201)
     eventually(lambda: place.api.get(config_map("copyhold-settings", namespace="copyhold-system")).expect(200))
     parent = ref("copyhold.dev/v1alpha1", "GlobalTenantResource", "all")
     parent["spec"] = {"scope": "AllNamespaces", "resources": [group(config_map("a"))]}
     words = ["plan", "-f", "-", "--kubeconfig", str(place.server.access.kubeconfig(tmp_path / "admin"))]
     assert "openshift-dns" not in CliRunner().invoke(main, words, input=str(parent)).output
-    assert "openshift-dns" in CliRunner().invoke(main, [*words, "--platform", "none"], input=str(parent)).output
+    assert "openshift-dns" in CliRunner().invoke(main, [*words, values_flag(tmp_path, platform="none")], input=str(parent)).output

@@ -10,7 +10,7 @@ from structlog.testing import capture_logs
 from copyhold.apis.intent import Identity
 from copyhold.apis.kind import EVERY
 from copyhold.manager.app.publisher import PERIOD, RETRY, Publisher, settings_of
-from copyhold.manager.cli.plan_sources import PlanSources
+from copyhold.manager.cli.plan_sources import PlanSources, ValuesFile
 from copyhold.manager.client.overview.controller_health import read_health
 from copyhold.manager.client.web.viewer import Viewer
 from copyhold.manager.election.elector import NoElection
@@ -20,6 +20,8 @@ from copyhold.manager.kube.published_settings import NAME, reader_roles
 from copyhold.manager.transport.client import Client
 from copyhold.manager.transport.endpoint import As
 from copyhold.policy.account import Accounts, by_family
+from copyhold.policy.chart_values import ChartValues
+from copyhold.policy.defaults import MAX_TENANT_TARGETS
 from copyhold.policy.published_settings import AFFECTED_KINDS
 from copyhold.policy.settings import ControllerSettings, assumed_settings
 from copyhold.policy.tenancy import TenantSource
@@ -192,3 +194,11 @@ async def test_the_health_follows_the_settings_and_the_leases(owner: Api, publis
     owner.apply(role | {"rules": role["rules"][:1]}, force=True).expect(200)
     hidden = await read_health(user.cluster, now)
     assert (hidden.health, hidden.version) == ("unknown", SETTINGS.version)
+
+
+async def test_chart_values_replace_the_published_settings(publisher: Publisher, user: Viewer) -> None:
+    await publisher.attempt()
+    sources = PlanSources(values=ValuesFile("values.yaml", ChartValues(max_template_steps=5)))
+    settings = (await sources.with_settings_of(user.cluster)).settings
+    assert (settings.max_template_steps, settings.max_tenant_targets) == (5, MAX_TENANT_TARGETS)
+    assert settings.default_account == Identity(HOME, "distributor")

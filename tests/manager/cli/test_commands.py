@@ -21,6 +21,7 @@ from copyhold.manager.cli.commands import main
 from copyhold.manager.cli.common import plain
 from copyhold.policy.defaults import IMPERSONATION
 from copyhold.policy.settings import FLAGS, ControllerSettings
+from tests.support.chart_values import values_flag
 
 PARENT = """
 apiVersion: copyhold.dev/v1alpha1
@@ -113,7 +114,8 @@ def test_files_come_from_standard_input_too() -> None:
         pytest.param(["--kubeconfig", "/nonexistent"], "copyhold: ", id="no kubeconfig"),
         pytest.param(["--sideways"], "No such option", id="a wrong option"),
         pytest.param(["-o", "xml"], "Invalid value", id="a wrong format"),
-        pytest.param(["--default-service-account", "x"], "is not NAMESPACE/NAME", id="an invalid ServiceAccount"),
+        pytest.param(["--values", "absent"], "absent: no such file", id="no values"),
+        pytest.param(["--values", "-", "-f", "-"], "cannot both read standard input", id="two readers of standard input"),
     ],
 )
 def test_every_error_of_plan_exits_with_1(words: list[str], says: str) -> None:
@@ -124,11 +126,12 @@ def test_every_error_of_plan_exits_with_1(words: list[str], says: str) -> None:
     assert "Traceback" not in result.output
 
 
-def test_default_service_account_is_an_option(tmp_path: Path) -> None:
+def test_default_service_account_is_a_chart_value(tmp_path: Path) -> None:
     text = (PARENT % ("Owner", "true")).replace("  serviceAccount: {name: distributor, namespace: platform}\n", "")
     (tmp_path / "all.yaml").write_text(text)
     assert "AccountMissing" in call("plan", "-f", str(tmp_path)).stdout
-    assert "as platform/x" in call("plan", "-f", str(tmp_path), "--default-service-account", "platform/x").stdout
+    values = values_flag(tmp_path, defaultServiceAccount={"existing": "platform/x"})
+    assert "as platform/x" in call("plan", "-f", str(tmp_path), values).stdout
 
 
 # Errors

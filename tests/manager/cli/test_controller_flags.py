@@ -1,6 +1,7 @@
 """The flags that repeat a setting of the controller."""
 
 import json
+from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
@@ -9,20 +10,7 @@ from copyhold.manager.cli.commands import main
 from copyhold.policy.published_settings import AFFECTED_KINDS, PublishedSettings
 from copyhold.policy.settings import DEFAULTS, FLAGS
 from tests.support.api import ref
-
-
-@pytest.mark.parametrize("command", ["explain", "plan", "rbac", "render"])
-def test_the_flags_are_in_the_second_section_of_the_help(command: str) -> None:
-    first, second = CliRunner().invoke(main, [command, "--help"]).output.split("Advanced options:")
-    assert "--context NAME" in first
-    assert "--default-service-account" not in first
-    assert "--default-service-account" in second
-
-
-def test_a_flag_of_plan_can_override_each_setting() -> None:
-    options = {each.name: each for each in main.commands["plan"].params}
-    for name in {*AFFECTED_KINDS, "namespace", "families"} - {"permit_keep_for"}:  # no plan depends on it
-        assert options[name].type.name != "boolean" or options[name].secondary_opts
+from tests.support.chart_values import values_flag
 
 
 @pytest.mark.parametrize("command", ["run", "up", "test", "explain", "plan", "rbac", "render"])
@@ -33,7 +21,7 @@ def test_the_default_of_a_flag_is_that_of_its_setting(command: str) -> None:
     assert DEFAULTS.with_flags(**flags) == DEFAULTS
 
 
-@pytest.mark.parametrize("command", ["run", "up", "plan"])
+@pytest.mark.parametrize("command", ["run", "up"])
 @pytest.mark.parametrize(
     ("entries", "limit"), [([], ("copyhold-accounts/*", "*/copyhold-runner")), (["a/b"], ("a/b",)), (["a/b", "*/*"], ())]
 )
@@ -43,10 +31,11 @@ def test_impersonation_is_limited_unless_the_flag_allows_all(command: str, entri
 
 
 @pytest.mark.parametrize(
-    ("name", "flags", "warns"),
-    [("own", [], True), ("copyhold-runner", [], False), ("own", ["--may-impersonate=shop/own"], False)],
+    ("name", "allowed", "warns"),
+    [("own", [], True), ("copyhold-runner", [], False), ("own", ["shop/own"], False)],
 )
-def test_plan_warns_of_a_service_account_outside_the_limit(name: str, flags: list[str], warns: bool) -> None:
+def test_plan_warns_of_a_service_account_outside_the_limit(tmp_path: Path, name: str, allowed: list[str], warns: bool) -> None:
+    flags = [values_flag(tmp_path, impersonation={"serviceAccounts": allowed})] if allowed else []
     spec = {"serviceAccount": {"name": name}, "resources": [{"targets": [ref("v1", "ConfigMap", "a")]}]}
     parent = ref("copyhold.dev/v1alpha1", "TenantResource", "app", "shop") | {"spec": spec}
     namespace = ref("v1", "Namespace", "shop")

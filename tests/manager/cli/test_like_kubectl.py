@@ -37,6 +37,8 @@ def test_each_flag_has_the_forms_of_kubectl(path):
         elif not name.startswith("--"):
             value = option.type.choices[-1] if isinstance(option.type, click.Choice) else "a=b"
             assert parsed(path, f"{name}={value}") == parsed(path, name + value) == parsed(path, name, value) != parsed(path)
+    if "-n" in options:
+        assert options["-n"] is options["--namespace"]
     if "--timeout" in options:
         assert {parsed(path, f"--timeout={text}")["timeout"] for text in ("90", "90.0", "90s", "1m30s", "1.5m")} == {90}
     if "--dry-run" in options:

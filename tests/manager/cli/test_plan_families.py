@@ -31,6 +31,7 @@ from tests.realserver.access import Access
 from tests.support import templates
 from tests.support.api import Api, ref
 from tests.support.build import entry, record, want
+from tests.support.chart_values import templates_as
 from tests.support.instances import single, spread, template
 from tests.support.stage import config_map
 from tests.support.templates import TemplateStage
@@ -191,8 +192,8 @@ def live_plan(stage: TemplateStage, kubeconfig: str, parent: Manifest, *files: s
     account = f"{stage.account.namespace}/{stage.account.name}"
     metadata = parent["metadata"]
     name = "/".join(["templateinstances.templates.stakater.com", metadata["namespace"], metadata["name"]])
-    words = ["plan", "--kubeconfig", kubeconfig, "-o", "json", "--template-service-account", account, *files, name]
-    result = CliRunner().invoke(main, words, prog_name="copyhold")
+    words = ["plan", "--kubeconfig", kubeconfig, "-o", "json", "--values=-", *files, name]
+    result = CliRunner().invoke(main, words, json.dumps(templates_as(account)), prog_name="copyhold")
     assert result.stdout, result.stderr
     (found,) = json.loads(result.stdout)["parents"]
     return result.exit_code, found["targets"]

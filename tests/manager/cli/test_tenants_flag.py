@@ -6,6 +6,7 @@ import pytest
 from click.testing import CliRunner
 
 from copyhold.manager.cli.commands import main
+from tests.support.chart_values import values_flag
 
 CLUSTER = """
 {apiVersion: v1, kind: Namespace, metadata: {name: dev, labels: {capsule.clastix.io/tenant: solar}}}
@@ -39,15 +40,15 @@ EXPORTED = CLUSTER.replace("name: dev,", "name: dev, uid: a,").replace("name: so
 
 
 @pytest.mark.parametrize(
-    ("cluster", "flags", "code", "text"),
+    ("cluster", "tenants", "code", "text"),
     [
-        pytest.param(CLUSTER, ["--tenants", "capsule"], 2, "dev/x", id="the label is enough"),
-        pytest.param(EXPORTED, ["--tenants", "capsule"], 0, "an owner reference", id="with UIDs an owner reference is needed"),
-        pytest.param(CLUSTER, [], 0, "run Copyhold with --tenants capsule", id="without the flag"),
+        pytest.param(CLUSTER, "capsule", 2, "dev/x", id="the label is enough"),
+        pytest.param(EXPORTED, "capsule", 0, "an owner reference", id="with UIDs an owner reference is needed"),
+        pytest.param(CLUSTER, "copyhold", 0, "run Copyhold with --tenants capsule", id="without the value"),
     ],
 )
-def test_plan_uses_capsule_tenants_from_files(cluster: str, flags: list[str], code: int, text: str) -> None:
-    result = CliRunner().invoke(main, ["plan", "-f", "-", *flags], input=f"{cluster}---{PARENT}")
+def test_plan_uses_capsule_tenants_from_files(tmp_path: Path, cluster: str, tenants: str, code: int, text: str) -> None:
+    result = CliRunner().invoke(main, ["plan", "-f", "-", values_flag(tmp_path, tenants=tenants)], input=f"{cluster}---{PARENT}")
     assert (result.exit_code, text in result.output) == (code, True), result.output
 
 

@@ -15,18 +15,19 @@ from copyhold.apis.record import Record
 from copyhold.manager.cli.commands import main
 from copyhold.manager.client.inspect.plan import Inventories
 from tests.support.api import ref
+from tests.support.chart_values import templates_as
 from tests.support.instances import single, spread, template
 from tests.support.stage import Stage, config_map, group
 
 pytestmark = pytest.mark.usefixtures("shared_workers")
 
-ACCOUNTS = ("--template-service-account", "platform/templates", "--template-v2-service-account", "platform/templates")
+ACCOUNTS = ("--values=-",)
 SPACE = ref("v1", "Namespace", "build")
 
 
 def call(*words: str) -> Result:
-    """Run the command."""
-    return CliRunner().invoke(main, ["explain", *words], prog_name="copyhold")
+    """Run the command, with chart values on standard input."""
+    return CliRunner().invoke(main, ["explain", *words], json.dumps(templates_as("platform/templates")), prog_name="copyhold")
 
 
 @pytest.fixture

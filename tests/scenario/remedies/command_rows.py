@@ -108,7 +108,7 @@ def then(*steps: Step) -> Step:
 APPLY = run("apply {file} --yes")
 
 
-def replan(flags: str) -> Step:
+def replan(flags: Text) -> Step:
     """With these flags, the plan has the target in `a`. The user then applies the file."""
 
     def step(scene: Scene) -> None:

@@ -1,5 +1,7 @@
 """The warnings of `plan`, `apply` and `rbac` about data, namespaces and permissions, and how a user follows each."""
 
+import shlex
+from collections.abc import Callable
 from unittest.mock import patch
 
 from copyhold.apis.intent import Identity
@@ -16,6 +18,7 @@ from tests.scenario.remedies.command_rows import (
     strong,
     succeed,
     then,
+    words,
     write,
     write_world,
 )
@@ -23,6 +26,7 @@ from tests.scenario.remedies.rows import OPEN, X, Y, claim, in_a, only_a
 from tests.scenario.remedies.scene import LOCAL, Scene
 from tests.support.api import Manifest, ref
 from tests.support.capsule import membership
+from tests.support.chart_values import values_flag
 from tests.support.stage import RBAC, VERSION, config_map, group
 
 DATA = claim("slow")
@@ -54,6 +58,11 @@ def change_during_cordon(scene: Scene) -> None:
         scene.says("Cordoned")
     scene.label(scene.a, {"storage": "new"})
     scene.edit(cordoned=False)
+
+
+def tenants_of(source: str) -> Callable[[Scene], str]:
+    """The option for a file with the chart value `tenants`."""
+    return lambda scene: shlex.quote(values_flag(scene.terminal.folder, tenants=source))
 
 
 def tenant_of_capsule(scene: Scene) -> None:
@@ -119,12 +128,14 @@ PLAN_ROWS = {
         PLAN_IN_CLUSTER, new_label_and_selector, {"first set only spec.cordoned: true in ": change_during_cordon}
     ),
     "plan with a Tenant of Capsule": row(
-        "plan {file} {more}", tenant_of_capsule, {"are ignored: to use them, set --tenants capsule": replan("--tenants capsule")}
+        "plan {file} {more}",
+        tenant_of_capsule,
+        {"are ignored: to use them, set `tenants: capsule` in --values": replan(tenants_of("capsule"))},
     ),
     "plan with a Tenant of Copyhold": row(
-        "plan {file} {more} --tenants capsule",
+        lambda scene: words(scene, f"plan {{file}} {{more}} {tenants_of('capsule')(scene)}"),
         then(write, write_world),
-        {"are ignored: to use them, set --tenants copyhold": replan("--tenants copyhold")},
+        {"are ignored: to use them, set `tenants: copyhold` in --values": replan(tenants_of("copyhold"))},
     ),
     "apply while a team can use the ServiceAccount": row(
         "apply {file} --yes",

@@ -12,6 +12,7 @@ from copyhold.policy.account import Accounts
 from tests.realserver.access import Access
 from tests.support import templates
 from tests.support.api import Api, Manifest, ref
+from tests.support.chart_values import templates_as, values_flag
 from tests.support.printed_rbac import apply_printed, printed_rbac
 from tests.support.stage import VERSION, config_map, group
 from tests.support.templates import TemplateStage
@@ -81,7 +82,7 @@ def test_the_roles_cover_an_instance_once_its_namespace_is_known(
         parent = ref(VERSION, "GlobalTenantResource", stage.name("app")) | {"spec": spec}
         world.append(labelled(ref(VERSION, "Tenant", tenant), chosen) | {"spec": {}})
 
-    flags = ["--template-service-account", f"{shared.namespace}/{shared.name}"]
+    flags = [values_flag(tmp_path, **templates_as(f"{shared.namespace}/{shared.name}"))]
     before = printed_rbac(*flags, given=[template, parent])
     assert advice in before.warnings
     assert "configmaps" not in str(before.grants)
