@@ -251,7 +251,8 @@ crds:
 # admission policies. See docs/guides/uninstall.md.
 uninstall:
   enabled: true
-  # keep: parents and targets stay for a new installation. remove: all parents are deleted, and their targets are pruned.
+  # keep: parents and targets stay for a new installation, as with `copyhold uninstall --keep-parents`.
+  # remove: all parents are deleted, and their targets are pruned.
   # remove exports the retained permits to ConfigMaps in the release's namespace.
   targets: keep
   # expire: active permits end, and their access is revoked. keep: their access stays until Copyhold is installed again.

@@ -33,7 +33,7 @@ if TYPE_CHECKING:
     from copyhold.manager.client.install.uninstall import UninstallFailure
     from copyhold.manager.kube.client import ApiCluster
 
-KEEP, KEEP_PARENTS, REMOVE, HAND_OVER = "keep", "keep-parents", "remove", "hand-over"
+ORPHAN, KEEP_PARENTS, REMOVE, HAND_OVER = "orphan", "keep-parents", "remove", "hand-over"
 
 
 @click.command()
@@ -44,9 +44,9 @@ KEEP, KEEP_PARENTS, REMOVE, HAND_OVER = "keep", "keep-parents", "remove", "hand-
     help="Keep all parents and targets, so that a new installation continues to manage them. No controller may run.",
 )
 @click.option(
-    "--keep",
+    "--orphan",
     "mode",
-    flag_value=KEEP,
+    flag_value=ORPHAN,
     help="Delete all parents, and keep the targets without Copyhold's labels and annotations. No controller may run.",
 )
 @click.option(
@@ -68,7 +68,7 @@ KEEP, KEEP_PARENTS, REMOVE, HAND_OVER = "keep", "keep-parents", "remove", "hand-
     "words",
     type=click.Choice(FAMILIES),
     multiple=True,
-    help="With --keep or --hand-over: uninstall only this API group of Template Operator. Can be repeated.",
+    help="With --orphan or --hand-over: uninstall only this API group of Template Operator. Can be repeated.",
 )
 @click.option("--crds", is_flag=True, help="Also delete the CRDs. This deletes all Tenants.")
 @click.option(
@@ -80,7 +80,7 @@ KEEP, KEEP_PARENTS, REMOVE, HAND_OVER = "keep", "keep-parents", "remove", "hand-
 @click.option(
     "--keep-permits",
     is_flag=True,
-    help="With --keep and --keep-parents: do not end the active permits. Their access then outlasts its duration.",
+    help="With --orphan and --keep-parents: do not end the active permits. Their access then outlasts its duration.",
 )
 @click.option(
     "--hook-job",
@@ -111,7 +111,7 @@ def uninstall(
 ) -> int:
     """Remove Copyhold's finalizers and admission policies, and optionally all parents.
 
-    Choose what happens to the parents and targets with --keep-parents, --keep, --remove or --hand-over. The command ends all
+    Choose what happens to the parents and targets with --keep-parents, --orphan, --remove or --hand-over. The command ends all
     active permits, unless you add --keep-permits or --family. If it was interrupted, run it again. Without --namespace, it
     looks for the controller in the namespace that the installed roles name.
 
@@ -283,7 +283,7 @@ class _Uninstall:
         if _print_uninstall_failures(failures):
             return 1
         click.echo(f"kept: {len(kept)} parents and their targets, which are unprotected until Copyhold is installed again")
-        click.echo("to delete the parents and remove Copyhold's labels from the targets, run: copyhold uninstall --keep")
+        click.echo("to delete the parents and remove Copyhold's labels from the targets, run: copyhold uninstall --orphan")
         return 0
 
     async def delete_parents(self, *, crds: bool) -> int:
@@ -341,10 +341,10 @@ def _check_usage(
     """Raise UsageError for options that cannot be combined."""
     if mode is None:
         raise click.UsageError(
-            "choose what happens to the targets: --keep-parents, --keep or --remove; for Template Operator also --hand-over"
+            "choose what happens to the targets: --keep-parents, --orphan or --remove; for Template Operator also --hand-over"
         )
     if deployment is not None and mode == HAND_OVER:
-        raise click.UsageError("--stop works only with --keep, --keep-parents and --remove: leave it out")
+        raise click.UsageError("--stop works only with --orphan, --keep-parents and --remove: leave it out")
     if keep_permits and mode == REMOVE:
         raise click.UsageError("--remove deletes all permits: leave out --keep-permits")
     if mode == KEEP_PARENTS and (crds or families):
@@ -352,7 +352,7 @@ def _check_usage(
     if mode == HAND_OVER and not families:
         raise click.UsageError("--hand-over needs an API group: add --family")
     if mode == REMOVE and families:
-        raise click.UsageError("--family works only with --keep and --hand-over: to remove targets, delete their instances")
+        raise click.UsageError("--family works only with --orphan and --hand-over: to remove targets, delete their instances")
     if crds and families:
         raise click.UsageError("--crds deletes the CRDs of all API groups, not only those of --family: leave out --crds")
 

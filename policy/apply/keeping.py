@@ -1,4 +1,4 @@
-"""Decides whether `copyhold delete --keep` can keep the targets of a parent, and prepares the parent for it."""
+"""Decides whether `copyhold delete --orphan` can keep the targets of a parent, and prepares the parent for it."""
 
 from copyhold.apis.intent import Deletion
 from copyhold.apis.kind import Parent
@@ -12,7 +12,7 @@ from copyhold.policy.plan.deletion import lacks_finalizer
 def check_keepable(parent: Parent, *, force: bool) -> None:
     """Raise a Problem if a target could be deleted, or stay locked."""
     if not parent.traits.has_groups or not parent.kind.is_parent or OFFER in parent.annotations:
-        fault = "--keep is only for a TenantResource or GlobalTenantResource that is no part of an offer"
+        fault = "--orphan is only for a TenantResource or GlobalTenantResource that is no part of an offer"
         raise Invalid(Reason.INVALID, f"{parent}: {fault}: omit the flag, and check in the plan what is deleted")
     if parent.deleting:
         return

@@ -260,7 +260,7 @@ def test_a_copied_binding_gets_bind_and_a_fixed_name_can_be_recreated(stage):
 
 
 @pytest.mark.soak
-@pytest.mark.parametrize("mode", ["--keep", "--keep-parents"])
+@pytest.mark.parametrize("mode", ["--orphan", "--keep-parents"])
 def test_an_uninstall_releases_a_deleted_role(server, tmp_path, mode):
     with beside(server) as own, places(own, tmp_path) as place:
         metadata = {"name": "copyhold:globaltenantresource:app", "labels": LABELS, "finalizers": [FINALIZER]}

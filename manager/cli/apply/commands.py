@@ -48,11 +48,11 @@ def apply(paths: tuple[str, ...], **given: Any) -> int:
 @click.command()
 @click.argument("names", nargs=-1, metavar="[KIND/NAME ...]")
 @files_option
-@click.option("--keep", is_flag=True, help="Keep all targets with their content, and unlock them.")
+@click.option("--orphan", is_flag=True, help="Delete no target. The targets keep their content, and are unlocked.")
 @click.option("--ignore-not-found", is_flag=True, help="Exit with 0 if there is nothing to delete.")
 @shared_options
 @failing_plainly
-def delete(names: tuple[str, ...], paths: tuple[str, ...], keep: bool, ignore_not_found: bool = False, **given: Any) -> int:
+def delete(names: tuple[str, ...], paths: tuple[str, ...], orphan: bool, ignore_not_found: bool = False, **given: Any) -> int:
     """Delete parents or permit templates, and then their generated roles.
 
     A parent is a resource that manages other objects, such as a GlobalTenantResource. The command shows which objects and data
@@ -62,7 +62,7 @@ def delete(names: tuple[str, ...], paths: tuple[str, ...], keep: bool, ignore_no
     \b
     Examples:
       copyhold delete gtr/baseline
-      copyhold delete tr/settings -n shop --keep
+      copyhold delete tr/settings -n shop --orphan
       copyhold delete -f parent.yaml --dry-run
 
     \b
@@ -76,7 +76,7 @@ def delete(names: tuple[str, ...], paths: tuple[str, ...], keep: bool, ignore_no
 
     if bool(names) == bool(paths):
         raise click.UsageError("name either a parent, as in `copyhold delete gtr/baseline`, or a file with -f")
-    return in_loop(delete_parents(names, paths, Options(**given), keeps=keep, ignores_missing=ignore_not_found))
+    return in_loop(delete_parents(names, paths, Options(**given), keeps=orphan, ignores_missing=ignore_not_found))
 
 
 @click.command()

@@ -47,7 +47,7 @@ async def _unserved(cluster: ApiCluster, namespace: str, parents: Sequence[Paren
     finalized = {parent.kind.family: parent for parent in parents if parent.kind.finalizer in parent.finalizers}
     message = (
         f"no controller runs for its API group in the namespace {namespace}: start the controller, "
-        "or keep the targets with `copyhold uninstall --keep --stop copyhold`"
+        "or keep the targets with `copyhold uninstall --orphan --stop copyhold`"
     )
     return [
         UninstallFailure(str(parent), Unavailable(message))

@@ -3,11 +3,11 @@
     --remove   0. refuse if a parent is known to outlast its deletion (`obstacles.py`)
                1. delete all parents, and wait until the running controller has pruned their targets and removed the finalizers;
                   export the retained permits (`retained.py`), and delete them; with --stop, scale the Deployment to zero
-    --keep     0. with --stop, scale the controller's Deployment to zero; end the permits (`permits.py`)
+    --orphan   0. with --stop, scale the controller's Deployment to zero; end the permits (`permits.py`)
                1. for each parent: unlabel its targets, delete it, remove its finalizer, and delete its TargetRecords
     both       2. remove leftover labels and annotations, orphaned TargetRecords, admission policies and, if requested, CRDs
 
-`--keep` requires that no controller runs, because it would apply the targets again. The Leases show whether one does.
+`--orphan` requires that no controller runs, because it would apply the targets again. The Leases show whether one does.
 """
 
 import asyncio
@@ -211,7 +211,7 @@ def _state(parent: Parent) -> str:
     return f"{parent} reports: {(ready or [''])[0] or 'no Ready message'} (finalizers: {finalizers})"
 
 
-# --keep
+# --orphan
 
 
 async def keep(cluster: ApiCluster, administrator: Administrator, only: Only, tell: Tell) -> list[UninstallFailure]:

@@ -396,15 +396,17 @@ def test_run_refuses_invalid_options(started: list[Any], words: list[str], says:
     ("words", "says"),
     [
         pytest.param(["release", "configmap"], "Missing argument 'NAME'", id="release without a name"),
-        pytest.param(["uninstall"], "--keep or --remove", id="uninstall without a mode"),
+        pytest.param(["uninstall"], "--orphan or --remove", id="uninstall without a mode"),
         pytest.param(["uninstall", "--hand-over"], "add --family", id="nothing to hand over"),
         pytest.param(
-            ["uninstall", "--remove", "--family", "stakater-v1"], "--family works only with --keep", id="--family with --remove"
+            ["uninstall", "--remove", "--family", "stakater-v1"], "--family works only with --orphan", id="--family with --remove"
         ),
-        pytest.param(["uninstall", "--keep", "--crds", "--family", "stakater-v1"], "leave out --crds", id="--crds with --family"),
+        pytest.param(
+            ["uninstall", "--orphan", "--crds", "--family", "stakater-v1"], "leave out --crds", id="--crds with --family"
+        ),
         pytest.param(
             ["uninstall", "--hand-over", "--stop", "x", "--family", "stakater-v1"],
-            "--stop works only with --keep",
+            "--stop works only with --orphan",
             id="--stop with --hand-over",
         ),
         pytest.param(["uninstall", "--remove", "--timeout", "0"], "0.0 is not in the range", id="a timeout of zero"),

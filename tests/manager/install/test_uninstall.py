@@ -266,12 +266,12 @@ def test_remove_without_a_controller_warns_and_gives_up(server: Access, stage: S
 def test_keep_is_refused_while_a_controller_runs(stage: Stage, kubeconfig: str) -> None:
     """The controller would apply the targets again. The advice must not stop other Deployments in the namespace."""
     held(stage, "pod-1")
-    result = call("uninstall", "--keep", "--namespace", stage.home, "--kubeconfig", kubeconfig)
+    result = call("uninstall", "--orphan", "--namespace", stage.home, "--kubeconfig", kubeconfig)
     assert result.exit_code == 1
     assert "a controller is running (pod-1)" in result.stderr
     assert ("add --stop with the name of its Deployment" in result.stderr, "--all" in result.stderr) == (True, False)
     for flags in (["--stop", "copyhold"], ["--force"]):
-        advised = call("uninstall", "--keep", *flags, "--namespace", stage.home, "--kubeconfig", kubeconfig)
+        advised = call("uninstall", "--orphan", *flags, "--namespace", stage.home, "--kubeconfig", kubeconfig)
         assert (advised.exit_code, "not confirmed" in advised.stderr) == (2, True)
 
 
@@ -286,7 +286,7 @@ def test_a_controller_in_another_namespace_is_found_by_its_binding(tmp_path: Pat
         shard["spec"] = {"holderIdentity": "pod-1", "renewTime": renewed, "leaseDurationSeconds": 600}
         for manifest in (ref("v1", "Namespace", "tools"), binding, shard):
             api.create(manifest).expect(201)
-        result = call("uninstall", "--keep", "--kubeconfig", str(server.access.kubeconfig(tmp_path / "kubeconfig")))
+        result = call("uninstall", "--orphan", "--kubeconfig", str(server.access.kubeconfig(tmp_path / "kubeconfig")))
     assert (result.exit_code, "a controller is running (pod-1)" in result.stderr) == (1, True)
 
 
@@ -300,7 +300,7 @@ def test_permits_cannot_be_both_removed_and_kept(kubeconfig: str) -> None:
 @pytest.mark.e2e
 def test_yes_flag_is_required_without_a_terminal(stage: Stage, kubeconfig: str) -> None:
     parent = stage.global_resource("one", group(config_map("x", namespace=stage.home)), scope="None")
-    for mode in ("--keep", "--remove"):
+    for mode in ("--orphan", "--remove"):
         result = call("uninstall", mode, "--namespace", stage.home, "--kubeconfig", kubeconfig)
         assert result.exit_code == 2
         assert "add --yes" in result.stderr
@@ -322,7 +322,7 @@ def test_uninstall_leaves_nothing_that_blocks_a_deletion(server: Access, tmp_pat
         distributed(stage, "one", "two")
         tenant_resource = stage.tenant_resource("local", stage.home, group(config_map("x")))
         api.merge_patch(tenant_resource, {"metadata": {"finalizers": ["copyhold.dev/cleanup"]}}).expect(200)
-        result = call("uninstall", "--keep", "--crds", "--yes", "--kubeconfig", config)
+        result = call("uninstall", "--orphan", "--crds", "--yes", "--kubeconfig", config)
         assert result.exit_code == 0, result.output
         assert "removed: 3 parents" in result.stdout
         for name in ("made-one", "made-two", "theirs"):
@@ -338,5 +338,5 @@ def test_uninstall_leaves_nothing_that_blocks_a_deletion(server: Access, tmp_pat
         # A TenantResource's finalizer would block the deletion of its namespace forever.
         api.delete(ref("v1", "Namespace", stage.home)).expect(200, 202)
         eventually(lambda: api.get(ref("v1", "Namespace", stage.home)).expect(404), timeout=40)
-        again = call("uninstall", "--keep", "--crds", "--yes", "--kubeconfig", config)
+        again = call("uninstall", "--orphan", "--crds", "--yes", "--kubeconfig", config)
         assert again.exit_code == 0, again.output

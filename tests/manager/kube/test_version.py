@@ -39,7 +39,7 @@ async def test_a_server_that_does_not_tell_its_version_is_accepted(answer) -> No
     assert not await is_refused(answer)
 
 
-@pytest.mark.parametrize("words", [["status"], ["permit", "list"], ["uninstall", "--keep", "--yes"]], ids=" ".join)
+@pytest.mark.parametrize("words", [["status"], ["permit", "list"], ["uninstall", "--orphan", "--yes"]], ids=" ".join)
 def test_a_command_names_both_versions(server, tmp_path, monkeypatch, words) -> None:
     monkeypatch.setattr(ApiCluster, "version", AsyncMock(return_value=(1, 30)))
     result = CliRunner().invoke(main, [*words, "--kubeconfig", str(server.kubeconfig(tmp_path / "config"))])

@@ -1,4 +1,4 @@
-"""The options of `copy`, `delete --keep`, and the output for a namespace admin."""
+"""The options of `copy`, `delete --orphan`, and the output for a namespace admin."""
 
 import signal
 import subprocess
@@ -186,7 +186,7 @@ def test_keep_leaves_the_targets_unlocked(stage, admin, state):
     admin.run("apply --yes", parent)
     if state == "cordoned":
         stage.api.merge_patch(parent, {"spec": parent_of(stage, space, config_map("b"), cordoned=True)["spec"]}).expect(200)
-        assert "restore it in the spec" in admin.run("delete --keep --yes", parent, code=1)
+        assert "restore it in the spec" in admin.run("delete --orphan --yes", parent, code=1)
         stage.api.merge_patch(parent, {"spec": parent["spec"]}).expect(200)
     elif state == "failing":
         broken = parent_of(stage, space, A | {"data": {"a": "{{ namespace.missing.field }}"}}, CLAIM)
@@ -194,14 +194,14 @@ def test_keep_leaves_the_targets_unlocked(stage, admin, state):
         stage.ready(parent, "False")
     elif state == "interrupted":
         with patch.object(ApiCluster, "delete", side_effect=Unavailable("the connection was closed")):
-            assert "run the command again" in admin.run("delete --keep --yes", parent, code=1)
+            assert "run the command again" in admin.run("delete --orphan --yes", parent, code=1)
     elif state == "deleted twice":
         stage.managers[0].stop()
-        admin.run("delete --keep --yes --timeout 1", parent, code=1)
+        admin.run("delete --orphan --yes --timeout 1", parent, code=1)
         stage.api.delete(parent, propagation="Background")
         stage.manager()
     if state != "deleted twice":
-        assert "2 to orphan" in admin.run("delete --keep --yes", parent)
+        assert "2 to orphan" in admin.run("delete --orphan --yes", parent)
         assert "Deletions of data" not in admin.result.output
         assert generated(stage) == []
     stage.gone(parent)
@@ -219,7 +219,7 @@ def test_keep_refuses_a_parent_that_a_colleague_changes_or_deletes(stage, admin)
         "to keep the remaining ones, run this command again": lambda: stage.api.delete(parent),
     }.items():
         with patch.object(deleting, "ask", lambda *_words, act=meanwhile, **_flags: act() or True):
-            assert message in admin.run("delete --keep --yes", parent, code=1)
+            assert message in admin.run("delete --orphan --yes", parent, code=1)
     groups = parent_of(stage, space, A, CLAIM, policy={"deletion": "Orphan"})["spec"]["resources"]
     stage.api.merge_patch(parent, {"spec": {"resources": groups}}).expect(200)
     stage.manager()
@@ -231,10 +231,10 @@ def test_keep_refuses_a_parent_of_flux_and_a_permit_template(stage, admin):
     parent = parent_of(stage, stage.namespace("team"), A)
     path = f"/apis/{VERSION}/globaltenantresources?fieldManager=kustomize-controller"
     stage.api.request("POST", path, parent).expect(201)
-    assert "set policy.deletion: Orphan in each group" in admin.run("delete --keep --yes", parent, code=1)
+    assert "set policy.deletion: Orphan in each group" in admin.run("delete --orphan --yes", parent, code=1)
     template = ref(VERSION, "GlobalResourcePermitTemplate", stage.name("edit")) | {"spec": {"resources": [{"targets": [A]}]}}
     stage.create(template)
-    assert "--keep is only for" in admin.run("delete --keep --yes", template, code=1)
+    assert "--orphan is only for" in admin.run("delete --orphan --yes", template, code=1)
     assert "deletionTimestamp" not in stage.read(parent)["metadata"] | stage.read(template)["metadata"]
 
 
@@ -262,5 +262,5 @@ def test_a_namespace_admin_is_asked_once(stage, admin, tmp_path, impatient, has_
         assert f"ask an administrator to add namespace {home} to a Tenant" in output
         stage.api.merge_patch(ref("v1", "Namespace", home), {"metadata": {"labels": {TENANT_LABEL: tenant}}})
         alice.run(f"apply --yes -n {home}", parent)
-    alice.run(f"delete --keep --yes -n {home}", parent)
+    alice.run(f"delete --orphan --yes -n {home}", parent)
     assert stage.read(config_map("a", None, other))["data"] == A["data"]

@@ -160,14 +160,14 @@ def test_uninstalling_copyhold_keeps_what_the_library_manages(tmp_path: Path, ma
             shop = Shop(Stage(api, access), access, tmp_path)
             owner = shop.owner()
             assert shop.reconcile(owner, many).warnings == []
-            said = command(shop, "uninstall", "--keep", "--crds", "--yes", code=1)
+            said = command(shop, "uninstall", "--orphan", "--crds", "--yes", code=1)
             assert f"is the inventory of Database.library.example.com {shop.home}/orders" in said
             assert shop.settled(owner, many).warnings == []
-            command(shop, "uninstall", "--keep", "--yes")
+            command(shop, "uninstall", "--orphan", "--yes")
             assert shop.names() == ["w", "x", "y", "z"]
             result = shop.settled(owner, many)
             assert (result.ready, len(result.warnings)) == (True, 1)
             assert shop.settled(owner, Group("few", [config_map("w")], OPEN)).ready
-            command(shop, "uninstall", "--keep", "--crds", "--yes")
+            command(shop, "uninstall", "--orphan", "--crds", "--yes")
             api.get(ref("v1", "ConfigMap", "w", shop.home)).expect(200)
     assert not cluster.kubeconfig.exists()

@@ -164,7 +164,7 @@ def test_without_a_controller_the_command_revokes_the_access_permanently(active)
 @pytest.mark.soak
 @pytest.mark.parametrize("deleted", ["permit", "keys", "CRDs"])
 def test_the_access_ends_after_parts_of_the_installation_were_deleted(active, deleted: str) -> None:
-    """`--keep` would otherwise leave the binding without the labels that identify it."""
+    """`--orphan` would otherwise leave the binding without the labels that identify it."""
     place, replica, permit, binding = active
     assert replica.terminate() == 0
     crds = [ref("apiextensions.k8s.io/v1", "CustomResourceDefinition", kind.crd_name) for kind in kinds()]
@@ -172,7 +172,7 @@ def test_the_access_ends_after_parts_of_the_installation_were_deleted(active, de
         place.api.delete(each).expect(200)
     if deleted == "permit":
         place.api.merge_patch(permit, {"metadata": {"finalizers": None}}).expect(200)
-    code, said = uninstalled(administrator(place), "--keep", "--yes")
+    code, said = uninstalled(administrator(place), "--orphan", "--yes")
     assert (code, "is not signed" in said) == (0, deleted == "keys"), said
     place.api.get(binding).expect(404)
     for each in crds if deleted == "CRDs" else [permit]:

@@ -120,7 +120,7 @@ REMOVAL_ROWS = {
         },
     ),
     "delete keeps the targets of Flux's parent": row(
-        "delete gtr/{app} --keep --yes",
+        "delete gtr/{app} --orphan --yes",
         deployed_by_flux,
         {"set policy.deletion: Orphan in each group in its source, and remove the parent there": orphan_in_source},
     ),

@@ -15,12 +15,12 @@ HAND_OVER = "import capsule --service-account platform/replicator"
 @pytest.mark.parametrize(
     ("wrong", "advice", "right"),
     [
-        ("uninstall", "--keep-parents, --keep or --remove", "uninstall --keep-parents"),
+        ("uninstall", "--keep-parents, --orphan or --remove", "uninstall --keep-parents"),
         ("uninstall --hand-over", "add --family", f"uninstall --hand-over {FAMILY}"),
         (f"uninstall --hand-over {FAMILY} --stop copyhold", "leave it out", f"uninstall --hand-over {FAMILY}"),
         ("uninstall --remove --keep-permits", "leave out --keep-permits", "uninstall --remove"),
         ("uninstall --keep-parents --crds", "leave out --crds", "uninstall --keep-parents"),
-        (f"uninstall --keep --crds {FAMILY}", "leave out --crds", f"uninstall --keep {FAMILY}"),
+        (f"uninstall --orphan --crds {FAMILY}", "leave out --crds", f"uninstall --orphan {FAMILY}"),
         (f"uninstall --hand-over --crds {FAMILY}", "leave out --crds", f"uninstall --hand-over {FAMILY}"),
         ("release", "exactly one of KIND NAME, --all and --parent", "release configmap settings"),
         ("release configmap settings --all", "exactly one of KIND NAME, --all and --parent", "release --all"),

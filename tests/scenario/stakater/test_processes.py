@@ -259,7 +259,7 @@ def test_handover_of_an_api_group_removes_its_webhooks_policy_and_finalizers(fam
         .body["items"]
     )
     assert "copyhold-records-stakater-v1" not in {each["metadata"]["name"] for each in policies}
-    code, said = uninstalled(kubeconfig, "--keep", "--family=stakater-v1", "--yes")
+    code, said = uninstalled(kubeconfig, "--orphan", "--family=stakater-v1", "--yes")
     assert (code, said) == (0, "removed: 1 instances, their labels and records, and the admission rules for stakater-v1\n")
     families.gone(many)
     free = api.get(kept).expect(200).body
