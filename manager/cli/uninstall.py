@@ -89,7 +89,9 @@ ORPHAN, KEEP_PARENTS, REMOVE, HAND_OVER = "orphan", "keep-parents", "remove", "h
     " exports permits to ConfigMaps. It uninstalls nothing if the Job is older than the installation, or if Argo CD deletes the"
     " Application without cascade.",
 )
-@click.option("--force", is_flag=True, help="Except with --remove: continue although a controller seems to run.")
+@click.option(
+    "--ignore-running-controller", is_flag=True, help="Except with --remove: continue although a controller seems to run."
+)
 @timeout_option(600, "How long to wait for the controller to prune the targets (--remove) or to stop (--stop).")
 @namespace_option
 @cluster_options
@@ -100,7 +102,7 @@ def uninstall(
     words: tuple[str, ...],
     crds: bool,
     deployment: str | None,
-    force: bool,
+    ignore_running_controller: bool,
     timeout: float,
     namespace: str,
     kubeconfig: str | None,
@@ -153,7 +155,7 @@ def uninstall(
                 if not await run.confirm(f"scale Deployment {home}/{deployment} to zero"):
                     return 2
                 await run.stop()
-            if mode != REMOVE and not force and await _report_running_controller(cluster, home, families):
+            if mode != REMOVE and not ignore_running_controller and await _report_running_controller(cluster, home, families):
                 return 1
             if mode == HAND_OVER:
                 return await _hand_over(cluster, families, yes=yes)
@@ -366,12 +368,12 @@ async def _report_running_controller(cluster: ApiCluster, namespace: str, famili
     if running and families:
         say(
             f"copyhold: a controller serves {_names(families)} ({running}) and would undo this: start it without --family "
-            f"{_names(families)}, or add --force"
+            f"{_names(families)}, or add --ignore-running-controller"
         )
     elif running:
         say(
             f"copyhold: a controller is running ({running}) and would apply the targets again: "
-            "stop it, or add --stop with the name of its Deployment, or add --force"
+            "stop it, or add --stop with the name of its Deployment, or add --ignore-running-controller"
         )
     return bool(running)
 

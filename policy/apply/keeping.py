@@ -9,7 +9,7 @@ from copyhold.policy.apply.field_managers import deploying_tool
 from copyhold.policy.plan.deletion import lacks_finalizer
 
 
-def check_keepable(parent: Parent, *, force: bool) -> None:
+def check_keepable(parent: Parent, *, allow_external: bool) -> None:
     """Raise a Problem if a target could be deleted, or stay locked."""
     if not parent.traits.has_groups or not parent.kind.is_parent or OFFER in parent.annotations:
         fault = "--orphan is only for a TenantResource or GlobalTenantResource that is no part of an offer"
@@ -19,7 +19,7 @@ def check_keepable(parent: Parent, *, force: bool) -> None:
     if lacks_finalizer(parent):
         fault = f"{parent} has lost its finalizer, so its targets would stay locked"
         raise Blocked(Reason.WAITING, f"{fault}: run this command again when the controller has restored it")
-    if not force and (tool := deploying_tool(parent.object)):
+    if not allow_external and (tool := deploying_tool(parent.object)):
         remedy = "set policy.deletion: Orphan in each group in its source, and remove the parent there only after that is applied"
         raise Blocked(Reason.FOREIGN, f"{parent} is managed by {tool}, which would create it again: {remedy}")
 

@@ -22,7 +22,7 @@ from copyhold.manager.cli.apply.output import (
 from copyhold.manager.cli.apply.question import ask
 from copyhold.manager.cli.common import Progress, say
 from copyhold.manager.cli.signals import aborting_on_signals
-from copyhold.manager.client.apply.change import ChangeSet, check_change, only_widens, plan_change, write_change
+from copyhold.manager.client.apply.change import Allowed, ChangeSet, check_change, only_widens, plan_change, write_change
 from copyhold.manager.client.apply.following import reconcile
 from copyhold.manager.client.apply.naming import with_accounts
 from copyhold.manager.client.apply.roles import final_roles, narrow, needed_roles, wanted_roles
@@ -67,7 +67,13 @@ async def apply_objects(
     with Progress() as progress:
         progress("planning")
         scope = None if options.skip_rbac else RoleScope(options.scope)
-        change = await plan_change(session, found, scope, force=options.force, asks=not options.yes)
+        allowed = Allowed(
+            externally_managed=options.allow_externally_managed,
+            exposed_account=options.allow_exposed_service_account,
+            unlisted_account=options.allow_unlisted_service_account,
+            key_removal=options.allow_key_removal or not options.yes,  # the plan names the keys before the question
+        )
+        change = await plan_change(session, found, scope, allowed)
         waiting = await waiting_permit_warnings(session, change.parents)
         final = change.roles.wanted
         if change.roles.live:
@@ -176,7 +182,9 @@ def _advise(session: Session, change: ChangeSet, parent: Parent, outcome: Outcom
 
 async def _narrow(session: Session, change: ChangeSet, parent: Parent, options: Options) -> None:
     warnings: list[str] = []
-    revoked = await narrow(session, parent, RoleScope(options.scope), change.roles.interim, warnings, force=options.force)
+    revoked = await narrow(
+        session, parent, RoleScope(options.scope), change.roles.interim, warnings, allow_external=options.allow_externally_managed
+    )
     show(grant_lines("revoked", revoked, verbose=options.verbose))
     warn(warnings)
     current = await session.read(parent) or parent

@@ -7,7 +7,16 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from copyhold.manager.cli.apply.options import Options, copy_options, files_option, scope_option, shared_options, split_commas
+from copyhold.manager.cli.apply.options import (
+    Options,
+    account_options,
+    copy_options,
+    files_option,
+    key_removal_option,
+    scope_option,
+    shared_options,
+    split_commas,
+)
 from copyhold.manager.cli.common import account, cluster_options, failing_plainly, in_loop, timeout_option
 
 if TYPE_CHECKING:
@@ -17,6 +26,8 @@ if TYPE_CHECKING:
 @click.command()
 @files_option
 @scope_option
+@account_options
+@key_removal_option
 @shared_options
 @failing_plainly
 def apply(paths: tuple[str, ...], **given: Any) -> int:
@@ -108,7 +119,7 @@ def reconcile(name: str, **given: Any) -> int:
     """
     from copyhold.manager.cli.apply.reconciling import reconcile_parent
 
-    return in_loop(reconcile_parent(name, Options(yes=True, dry_run=False, skip_rbac=True, force=False, **given)))
+    return in_loop(reconcile_parent(name, Options(yes=True, dry_run=False, skip_rbac=True, **given)))
 
 
 @click.command()
@@ -197,6 +208,7 @@ def reconcile(name: str, **given: Any) -> int:
 )
 @click.option("--export", is_flag=True, help="Print the manifests for Git, and write nothing. They do not contain the source.")
 @scope_option
+@account_options
 @copy_options
 @failing_plainly
 def copy(

@@ -153,7 +153,7 @@ async def copy_object(session: Session, request: CopyRequest, options: Options, 
         return 0
 
     async def review(planned: Forecast) -> list[str]:
-        return [*warnings, *await _review(session, parent, others, planned, force=options.force)]
+        return [*warnings, *await _review(session, parent, others, planned, allow_external=options.allow_externally_managed)]
 
     ending = partial(_end_takeover, session, parent, None if replaces else live) if request.takes_over else None
     code = await apply_objects(session, as_files([parent]), options, review=review, finish=ending)
@@ -222,7 +222,7 @@ async def _end_takeover(session: Session, taking: Parent, earlier: Parent | None
         raise
 
 
-async def _review(session: Session, parent: Parent, others: Copiers, planned: Forecast, *, force: bool) -> list[str]:
+async def _review(session: Session, parent: Parent, others: Copiers, planned: Forecast, *, allow_external: bool) -> list[str]:
     """The warnings about the existing objects that have the name of a copy. Raises Blocked for those that must stay."""
     report = next((report for report in planned.reports if report.parent.ref.key == parent.ref.key), None)
     if report is None or report.owner is None:
@@ -230,7 +230,7 @@ async def _review(session: Session, parent: Parent, others: Copiers, planned: Fo
     targets = [each.outcome for each in report.targets]
     check_not_copied((each.decision.item for each in targets), report.owner.manager, others)
     taken = [each for each in targets if each.succeeds and each.decision.reason == Reason.TAKE_OVER]
-    if not force:
+    if not allow_external:
         reader, decisions = session.planner.reader, [each.decision for each in taken]
         found = await gathered(
             reader.get(resource_for(each), each.key.namespace, each.key.name, metadata=True) for each in decisions

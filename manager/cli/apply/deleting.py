@@ -48,7 +48,9 @@ async def delete_parents(
         named = await with_binders(session, named)
         with Progress() as progress:
             progress("planning")
-            removal = await plan_removal(session, named, skip_rbac=options.skip_rbac, force=options.force, keeps=keeps)
+            removal = await plan_removal(
+                session, named, skip_rbac=options.skip_rbac, allow_external=options.allow_externally_managed, keeps=keeps
+            )
         if not ignores_missing:
             _report_missing(named, removal)
         elif not removal.parents and not removal.roles.own:

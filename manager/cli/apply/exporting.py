@@ -58,7 +58,7 @@ async def export_from(planner: Planner, parents: Sequence[Parent], options: Opti
 
 
 async def _print(planner: Planner, parents: Sequence[Parent], options: Options) -> None:
-    if not options.force:
+    if not options.allow_exposed_service_account:
         check_not_for_teams(parents, planner.accounts)
     manifests = [parent.object for parent in parents]
     if not options.skip_rbac:

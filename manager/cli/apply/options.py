@@ -17,7 +17,7 @@ from copyhold.manager.cli.common import (
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Options:
-    """The values of `shared_options` and of `scope_option`."""
+    """The values of the options in this module."""
 
     namespace: str
     kubeconfig: str | None
@@ -25,10 +25,13 @@ class Options:
     yes: bool
     dry_run: bool
     skip_rbac: bool
-    force: bool
     timeout: float
     scope: str = "auto"
     verbose: bool = False
+    allow_externally_managed: bool = False
+    allow_exposed_service_account: bool = False
+    allow_unlisted_service_account: bool = False
+    allow_key_removal: bool = False
 
 
 files_option = file_options()
@@ -47,6 +50,26 @@ scope_option = click.option(
     show_default=True,
     help="Whether the permissions for named namespaces apply only there, or in the whole cluster, as in `copyhold rbac`.",
 )
+key_removal_option = click.option(
+    "--allow-key-removal",
+    is_flag=True,
+    help="With --yes: remove the keys that `kubectl create` has written to a Secret, if the file lacks them.",
+)
+
+
+def account_options(command: Callable[..., None]) -> Callable[..., None]:
+    """Add the options that accept a ServiceAccount which the command would refuse."""
+    exposed = click.option(
+        "--allow-exposed-service-account",
+        is_flag=True,
+        help="Accept a ServiceAccount that a team can use. The team then has its permissions.",
+    )
+    unlisted = click.option(
+        "--allow-unlisted-service-account",
+        is_flag=True,
+        help="Accept a ServiceAccount that the chart value `impersonation` does not list.",
+    )
+    return exposed(unlisted(command))
 
 
 def shared_options(command: Callable[..., None]) -> Callable[..., None]:
@@ -75,10 +98,9 @@ def change_options(command: Callable[..., None]) -> Callable[..., None]:
         dry_run_option("Show the plan and the permissions, and write nothing."),
         click.option("--skip-rbac", is_flag=True, help="Leave the ServiceAccount and its roles to an administrator."),
         click.option(
-            "--force",
+            "--allow-externally-managed",
             is_flag=True,
-            help="Also change objects that Flux, Argo CD or Helm manages, remove the keys of a Secret from `kubectl create`, "
-            "and accept a ServiceAccount that a team can use or that the chart does not list.",
+            help="Also change or delete the objects that Flux, Argo CD or Helm manages. That tool may undo it.",
         ),
         timeout_option(300, "How long to wait for the controller."),
     )

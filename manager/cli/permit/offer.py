@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from copyhold.apis.problems import Unavailable
-from copyhold.manager.cli.apply.options import Options, change_options, scope_option, split_commas
+from copyhold.manager.cli.apply.options import Options, account_options, change_options, scope_option, split_commas
 from copyhold.manager.cli.common import cluster_options, failing_plainly, in_loop
 from copyhold.manager.cli.permit.options import Named, length
 
@@ -80,6 +80,7 @@ def _subjects_option(flag: str, name: str, text: str) -> Callable[[Callable[...,
 @click.option("--export", is_flag=True, help="Print the manifests for Git, and write nothing. They include the live offer.")
 @click.option("--local", is_flag=True, help="With --export, read no cluster. That is the default without a kubeconfig.")
 @scope_option
+@account_options
 @change_options
 @cluster_options
 @failing_plainly

@@ -46,7 +46,9 @@ async def check_impersonation(session: Session, parents: Sequence[Parent]) -> No
         denial = impersonation_denial(account, parent.namespace, accounts, f"spec.{account_field(parent)}")
         problem = Blocked(Reason.IMPERSONATION_FAILED, f"{parent}: {denial}")
         problem.add_note(f"the line below `impersonation:` in the chart's values is then: {line_to_allow(account, accounts)}")
-        problem.add_note("nothing was written: if another role lets the controller impersonate it, add --force")
+        problem.add_note(
+            "nothing was written: if another role lets the controller impersonate it, add --allow-unlisted-service-account"
+        )
         raise problem
 
 
@@ -91,7 +93,9 @@ def check_not_for_teams(parents: Sequence[Parent], accounts: Accounts) -> None:
 
 
 def _exposed(parent: Parent, fault: str) -> Blocked:
-    remedy = f"use the namespace {ACCOUNTS_NAMESPACE} with a name that no other parent uses, or add --force"
+    remedy = (
+        f"use the namespace {ACCOUNTS_NAMESPACE} with a name that no other parent uses, or add --allow-exposed-service-account"
+    )
     return Blocked(Reason.ACCOUNT_REFUSED, f"{parent}: spec.{account_field(parent)}: {fault}: {remedy}")
 
 
@@ -157,7 +161,7 @@ async def check_users(session: Session, names: Sequence[str]) -> list[str]:
                 if await _is_team(session, subject, names):
                     user = f"{subject['kind']} {subject['name']}"
                     cause = f"RoleBinding {binding['metadata']['name']} lets {user} use them, who may not write parents"
-                    raise refusal(cause, "delete that binding, or add --force")
+                    raise refusal(cause, "delete that binding, or add --allow-exposed-service-account")
     except Forbidden, Unreadable:
         lack = "you may not list its RoleBindings, or create SubjectAccessReviews"
         return [f"the command has not checked who can use the ServiceAccounts in {ACCOUNTS_NAMESPACE}, because {lack}"]

@@ -155,11 +155,18 @@ def offering_skip() -> Iterator[None]:
         raise
 
 
-async def plan_change(session: Session, found: Sequence[Found], scope: RoleScope | None, *, force: bool, asks: bool) -> ChangeSet:
-    """Plan and check all writes. Without a `scope`, no roles are generated. Writes nothing, and raises a Problem.
+@value_class
+class Allowed:
+    """The checks of `plan_change` that the user has waived."""
 
-    `asks` says whether a user will read the plan and answer.
-    """
+    externally_managed: bool
+    exposed_account: bool
+    unlisted_account: bool
+    key_removal: bool
+
+
+async def plan_change(session: Session, found: Sequence[Found], scope: RoleScope | None, allowed: Allowed) -> ChangeSet:
+    """Plan and check all writes. Without a `scope`, no roles are generated. Writes nothing, and raises a Problem."""
     parents = parents_in(found)
     if scope is not None:
         found = [item for item in found if not _is_earlier_output(item.manifest, parents)]
@@ -168,18 +175,20 @@ async def plan_change(session: Session, found: Sequence[Found], scope: RoleScope
     planned = [await _file_write(session, planner, files, item) for item in found]
     objects = [write for write, _ in planned if write.changes or await may_write(session.cluster, write)]
     changed = [write for write in objects if write.changes]
-    if not force and not asks:
+    if not allowed.key_removal:
         _check_created_keys(planned)
-    if not force:
+    if not allowed.unlisted_account:
         await check_impersonation(session, parents)
+    if not allowed.exposed_account:
         await check_new_accounts(session, planner, parents)
     with offering_skip():
         roles = RoleChange() if scope is None else await _role_change(session, planner, parents, scope)
         await check_grants(session.cluster, roles.writes, roles.interim)
     holders = gained(roles.live, roles.interim)
-    if not force:
+    if not allowed.externally_managed:
         check_tools({write.key: write.live for write in changed if write.live})
         check_role_tools({write.key: write.live for write in roles.writes if write.live})
+    if not allowed.exposed_account:
         unchecked = await check_users(session, sorted(each.name for each in holders if each.namespace == ACCOUNTS_NAMESPACE))
         unchecked += await check_local_templates(session, planner, parents, {write.key for write in changed})
         roles = replace(roles, warnings=[*roles.warnings, *unchecked])
@@ -241,7 +250,7 @@ def _check_created_keys(planned: Sequence[tuple[Write, Manifest]]) -> None:
             raise Blocked(
                 Reason.FOREIGN,
                 f"{write.key} would lose {some(keys, 10)}, which `kubectl create` has written: "
-                "to remove these keys, run the command without --yes, or add --force; "
+                "to remove these keys, run the command without --yes, or add --allow-key-removal; "
                 "to keep them, add them to the file, "
                 "or apply this Secret once with `kubectl apply --server-side --force-conflicts`",
             )

@@ -20,7 +20,7 @@ def check_tools(objects: Objects) -> None:
     """Raise Blocked if Flux, Argo CD or Helm manages one of these live objects."""
     for key, live in objects.items():
         if tool := deploying_tool(live):
-            remedy = f"make the change in the source from which {tool} deploys it, or add --force"
+            remedy = f"make the change in the source from which {tool} deploys it, or add --allow-externally-managed"
             raise Blocked(Reason.FOREIGN, f"{key} is managed by {tool}, which would undo the change: {remedy}")
 
 

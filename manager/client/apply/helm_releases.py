@@ -32,7 +32,7 @@ async def check_not_released(reader: ClusterReader, objects: Iterable[tuple[Key,
             Reason.FOREIGN,
             f"{some(released)}, whose upgrades would fail after a takeover: the team must first annotate the object with "
             "helm.sh/resource-policy=keep, remove it from the chart, and upgrade the release; "
-            "until then, leave the namespace out with --except, or add --force to take the object anyway",
+            "until then, leave the namespace out with --except, or add --allow-externally-managed to take the object anyway",
         )
 
 

@@ -121,5 +121,6 @@ def _bypassed(template: Parent, runner: Identity, subject: _Subject, permission:
         Reason.ACCOUNT_REFUSED,
         f"{template}: spec.impersonation: {subject.kind} {subject.name} may impersonate ServiceAccount {runner.name}, "
         f"and would get {permission} without a permit: "
-        "use a GlobalResourcePermitTemplate, whose ServiceAccount is outside the namespace, or add --force",
+        "use a GlobalResourcePermitTemplate, whose ServiceAccount is outside the namespace, "
+        "or add --allow-exposed-service-account",
     )

@@ -42,21 +42,23 @@ class Removal:
     accounts: Objects  # the ServiceAccounts of offers
 
 
-async def plan_removal(session: Session, named: Sequence[Parent], *, skip_rbac: bool, force: bool, keeps: bool) -> Removal:
+async def plan_removal(
+    session: Session, named: Sequence[Parent], *, skip_rbac: bool, allow_external: bool, keeps: bool
+) -> Removal:
     """Plan and check the deletions. With `keeps`, the targets stay. Writes nothing, and raises a Problem."""
     cluster = session.cluster
     parents = [live for parent in named if (live := await session.read(parent))]
     for parent in parents:
         await check_verb(cluster, "delete", await _resource(session, parent), parent.ref.key)
         if keeps:
-            check_keepable(parent, force=force)
+            check_keepable(parent, allow_external=allow_external)
             await check_verb(cluster, "patch", await _resource(session, parent), parent.ref.key)
     roles = FoundRoles()
     if not skip_rbac:
         with offering_skip():
             roles = await _deletable_roles(session, named, parents)
     deleted = {parent.ref.key: parent.object for parent in parents if not parent.deleting}
-    if not force:
+    if not allow_external:
         check_tools(deleted)
         check_role_tools(roles.own)
     specs = {parent.ref.key: keeping_spec(parent) for parent in parents if keeps}
@@ -146,7 +148,7 @@ async def orphan_parent(session: Session, parent: Parent) -> None:
         if found is None:
             raise Blocked(Reason.STALE, f"{parent} has been deleted since the plan was made: check whether its targets exist")
         live = Parent(parent.kind, found)
-        check_keepable(live, force=True)
+        check_keepable(live, allow_external=True)
         if live.deleting and not parent.deleting and keeping_spec(live) != found["spec"]:
             fault = f"another client has deleted {parent} with its targets since the plan was made"
             raise Blocked(Reason.TERMINATING, f"{fault}: to keep the remaining ones, run this command again")

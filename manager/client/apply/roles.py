@@ -198,7 +198,7 @@ def _is_bound_to(manifest: Manifest, roles: Iterable[Key]) -> bool:
 
 
 async def narrow(
-    session: Session, parent: Parent, scope: RoleScope, granted: Objects, warnings: list[str], *, force: bool
+    session: Session, parent: Parent, scope: RoleScope, granted: Objects, warnings: list[str], *, allow_external: bool
 ) -> Grants:
     """Reduce the roles of a Ready parent to its spec and its inventory. Returns the revoked permissions. Raises a Problem.
 
@@ -217,7 +217,7 @@ async def narrow(
     obsolete = {key: manifest for key, manifest in live.items() if key not in found.objects}
     if writes or obsolete:
         await session.records(current)  # `rbac` only warns of an unreadable inventory
-    if not force:
+    if not allow_external:
         check_role_tools(obsolete | {write.key: write.live for write in writes if write.live})
     for write in writes:
         await write_role(session, write, warnings)

@@ -270,7 +270,7 @@ def test_keep_is_refused_while_a_controller_runs(stage: Stage, kubeconfig: str) 
     assert result.exit_code == 1
     assert "a controller is running (pod-1)" in result.stderr
     assert ("add --stop with the name of its Deployment" in result.stderr, "--all" in result.stderr) == (True, False)
-    for flags in (["--stop", "copyhold"], ["--force"]):
+    for flags in (["--stop", "copyhold"], ["--ignore-running-controller"]):
         advised = call("uninstall", "--orphan", *flags, "--namespace", stage.home, "--kubeconfig", kubeconfig)
         assert (advised.exit_code, "not confirmed" in advised.stderr) == (2, True)
 

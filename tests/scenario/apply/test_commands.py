@@ -92,7 +92,7 @@ def test_a_field_that_leaves_the_file_is_removed(stage, admin, kubectl, tmp_path
         for command in ("apply", "delete"):
             assert "managed by Flux" in admin.run(f"{command} --yes", parent, code=1)
         assert generated(stage) == []
-    admin.run("apply --yes" + " --force" * is_flux, parent)
+    admin.run("apply --yes" + " --allow-externally-managed" * is_flux, parent)
     assert not stage.read(parent)["spec"].get("dependsOn")
 
 

@@ -97,7 +97,7 @@ def test_a_takeover_waits_until_the_helm_release_has_dropped_the_object(stage, a
     copy = f"copy secret/{name} -n {stage.home} --to {shop} --take-over --yes"
     assert f"is part of Helm release {shop}/app" in admin.run(copy, code=1)
     assert generated(stage) == []
-    admin.run(f"{copy} --force --dry-run")
+    admin.run(f"{copy} --allow-externally-managed --dry-run")
 
     stage.api.merge_patch(first, {"stringData": {"release": "damaged"}}).expect(200)
     assert "unreadable Helm release" in admin.run(copy, code=1)

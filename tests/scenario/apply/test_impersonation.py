@@ -38,12 +38,13 @@ def test_apply_refuses_an_unlisted_service_account_before_its_first_write(stage,
         assert "set spec.serviceAccount.namespace to copyhold-accounts" in output
         assert generated(stage) == []
         stage.api.get(parent).expect(404)
-        admin.run("apply --dry-run --force", parent)
+        admin.run("apply --dry-run --allow-exposed-service-account --allow-externally-managed", parent, code=1)
+        admin.run("apply --dry-run --allow-unlisted-service-account", parent)
         admin.run("apply --yes", parent_of(stage, shop, config_map("a"), serviceAccount={"name": stage.name("app")}))
     admin.run("apply --yes", parent)  # the installed controller has a role that the list does not describe
 
 
-def test_the_service_account_of_teams_needs_force_and_is_reported(stage, admin, publish):
+def test_the_service_account_of_teams_needs_a_flag_and_is_reported(stage, admin, publish):
     shop, entries = stage.namespace("shop"), ("copyhold-accounts/*", "*/copyhold-runner")
     stage.manager(accounts=Accounts(impersonation=entries))
     publish(*entries)
@@ -53,8 +54,8 @@ def test_the_service_account_of_teams_needs_force_and_is_reported(stage, admin, 
     stage.create(config_map("source", namespace=shop))
     export = f"copy configmap/source -n {shop} --to blog --service-account {shop}/copyhold-runner --export"
     assert "only the entry */copyhold-runner" in admin.run(export, code=1)
-    admin.run(f"{export} --force")
-    admin.run("apply --yes --force", parent)
+    admin.run(f"{export} --allow-exposed-service-account")
+    admin.run("apply --yes --allow-exposed-service-account", parent)
     message, own = stage.condition(parent, "AccountExposed")["message"], f"gtr-{parent['metadata']['name']}"
     assert "*/copyhold-runner" in message
     assert f"set spec.serviceAccount.name to {own}, remove spec.serviceAccount.namespace and run `copyhold apply`" in message

@@ -42,11 +42,11 @@ def test_a_template_that_exceeds_edit_is_refused_and_a_global_one_keeps_the_edit
     assert not allowed(stage.api, "eve", verb="impersonate", resource="serviceaccounts", namespace=runner[0], name=runner[1])
 
 
-def test_force_accepts_the_template_and_its_runner_does_not_affect_the_next_ones(stage, admin):
+def test_a_flag_accepts_the_template_and_its_runner_does_not_affect_the_next_ones(stage, admin):
     shop = stage.namespace("shop")
     bind(stage, shop, "edit", "eve")
     local = template(stage, shop)
-    assert is_stored(stage, admin, local, flags="--force")
+    assert is_stored(stage, admin, local, flags="--allow-exposed-service-account")
     assert REFUSED not in admin.run(APPLY, local | {"spec": local["spec"] | {"maxDuration": "2h"}}, code=None)
     second, third = (local["metadata"] | {"name": stage.name(word)} for word in ("second", "third"))
     assert REFUSED in admin.run(APPLY, local | {"metadata": second}, code=1)

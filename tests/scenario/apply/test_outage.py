@@ -38,7 +38,11 @@ def scale(stage, monkeypatch):
 def test_apply_writes_and_waits_unless_the_controller_cannot_start(stage, admin, scale, replicas, end):
     scale(replicas)
     parent = parent_of(stage, stage.home, ref("v1", "ConfigMap", "settings"))
-    output = admin.run(f"apply --yes --force --timeout={1 if replicas else 30}", parent, code=1)
+    output = admin.run(
+        f"apply --yes --allow-exposed-service-account --allow-unlisted-service-account --timeout={1 if replicas else 30}",
+        parent,
+        code=1,
+    )
     assert output.startswith("copyhold: warning: the controller is down")
     assert (end in output, "has 0 replicas" in output) == (True, replicas == 0)
     assert stage.there(parent)

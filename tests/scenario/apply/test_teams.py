@@ -95,14 +95,14 @@ def test_a_namespace_admin_gains_nothing_by_binding_a_generated_role(stage, admi
     mallory.create(role_binding("all", shop, "cluster-admin", MALLORY)).expect(403)
 
 
-def test_a_new_account_in_a_tenants_namespace_needs_force_and_is_listed(stage, admin):
+def test_a_new_account_in_a_tenants_namespace_needs_a_flag_and_is_listed(stage, admin):
     shop = stage.namespace("shop", stage.tenant())
     stage.manager()
     stage.catch_up()
     parent = parent_of(stage, shop, quota("1"), serviceAccount={"name": "quotas", "namespace": shop})
     assert "belongs to Tenant" in admin.run("apply --yes", parent, code=1)
     assert generated(stage) == []
-    admin.run("apply --yes --force", parent)
+    admin.run("apply --yes --allow-exposed-service-account", parent)
     admin.run("apply --yes", parent)
     assert f"ServiceAccount {shop}/quotas is in" in admin.status(parent)
 
@@ -241,7 +241,7 @@ def test_a_namespace_of_that_name_that_a_team_controls_is_refused(stage, admin):
 
     stage.api.merge_patch(ACCOUNTS, {"metadata": {"labels": {ACCOUNTS_LABEL: None}}}).expect(200)
     try:
-        assert "lacks the label" in admin.run("apply --yes --force", parent, code=1)
+        assert "lacks the label" in admin.run("apply --yes --allow-exposed-service-account", parent, code=1)
         assert generated(stage) == []
         eventually(lambda: stage.managers[0].has_cached(stage.read(ACCOUNTS)))
         stage.create(parent)

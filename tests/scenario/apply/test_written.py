@@ -41,7 +41,7 @@ def test_a_key_that_leaves_string_data_leaves_every_copy(stage, admin, run_kubec
     admin.run("apply --yes", parent, *([source | both] if tool == "copyhold" else []))
     stage.api.merge_patch(source, {"stringData": {"token": "hunter222"}}).expect(200)
 
-    output = admin.run("apply --yes --force" if tool == "create" else "apply --yes", parent, source | one)
+    output = admin.run("apply --yes --allow-key-removal" if tool == "create" else "apply --yes", parent, source | one)
     assert "1 to apply" in output
     assert "loses password" in output
     assert "keeps token" in output
@@ -284,7 +284,9 @@ def test_a_series_of_files_leaves_the_same_objects_as_with_kubectl(stage, admin,
     for files in zip(*series, strict=True):
         run_kubectl("apply", *(placed(each, "kubectl") for each in files))
         own = [placed(each, "copyhold") for each in files]
-        output = admin.run("apply --yes --skip-rbac --force --timeout 1", parent, *own, code=1)
+        output = admin.run(
+            "apply --yes --skip-rbac --allow-key-removal --allow-externally-managed --timeout 1", parent, *own, code=1
+        )
         assert "no controller has answered" in output
         for manifest in files:
             assert not list(differences(stored(manifest, "kubectl"), stored(manifest, "copyhold"))), manifest["kind"]

@@ -369,9 +369,9 @@ def test_the_commands_wait_for_the_exception_and_replace_deleted_roles(permits, 
     permit = given(permits, it.template)
     it.prune()
     assert "still needs its roles" in admin.run("delete --yes", it.template, code=1)
-    admin.run("apply --yes --force", it.template)
+    admin.run("apply --yes --allow-externally-managed --allow-exposed-service-account", it.template)
     assert not any("deletionTimestamp" in each["metadata"] for each in generated(it.stage))
     expire(permits, permit)
     assert limits(permits) == HELM
-    admin.run("delete --yes --force", it.template)
+    admin.run("delete --yes --allow-externally-managed", it.template)
     assert generated(it.stage) == []

@@ -296,7 +296,7 @@ COMMAND_ROWS = {
             f"use the namespace {ACCOUNTS_NAMESPACE}": then(
                 lambda scene: write(scene, parent(scene, account=ACCOUNTS_NAMESPACE)), add()
             ),
-            "that no other parent uses, or add --force": add("--force"),
+            "that no other parent uses, or add --allow-exposed-service-account": add("--allow-exposed-service-account"),
         },
     ),
     "apply without the permission to grant": row(
@@ -312,7 +312,7 @@ COMMAND_ROWS = {
             "make the change in the source": lambda scene: deploy(
                 scene, parent(scene, group(X, Y), serviceAccount=strong(scene))
             ),
-            "deploys it, or add --force": add("--force"),
+            "deploys it, or add --allow-externally-managed": add("--allow-externally-managed"),
         },
     ),
     "apply to a missing namespace": row(
@@ -324,7 +324,7 @@ COMMAND_ROWS = {
         "apply {file} --yes",
         secret_loses_key,
         {
-            "run the command without --yes, or add --force": then(add("--force"), has_keys("user")),
+            "run the command without --yes, or add --allow-key-removal": then(add("--allow-key-removal"), has_keys("user")),
             "to keep them, add them to the file": then(
                 lambda scene: write(scene, parent(scene), created_secret(scene, user="c", password="b")),
                 add(),
@@ -398,7 +398,7 @@ COMMAND_ROWS = {
                 lambda scene: scene.stage.create(revision(scene.b, 2, "deployed")), add()
             ),
             "leave the namespace out with --except": add("--except {b}"),
-            "add --force to take the object anyway": add("--force"),
+            "add --allow-externally-managed to take the object anyway": add("--allow-externally-managed"),
         },
     ),
     "copy with a canary that restarts nothing": row(

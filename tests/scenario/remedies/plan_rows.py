@@ -140,7 +140,10 @@ PLAN_ROWS = {
     "apply while a team can use the ServiceAccount": row(
         "apply {file} --yes",
         team_in_accounts_namespace,
-        {"delete that binding": then(delete_team_binding, add()), "that binding, or add --force": add("--force")},
+        {
+            "delete that binding": then(delete_team_binding, add()),
+            "that binding, or add --allow-exposed-service-account": add("--allow-exposed-service-account"),
+        },
     ),
     "rbac for a parent that creates a parent": row(
         "rbac {file} " + CLUSTER,

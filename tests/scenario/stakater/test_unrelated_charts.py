@@ -41,5 +41,7 @@ def test_only_the_chart_of_an_affected_instance_is_pulled(stage, server, tmp_pat
     if changed == "nothing":
         stage.api.create(secret)
     user = User(str(server.kubeconfig(tmp_path / "admin")))
-    output = user.run("apply --dry-run --force", parent_of(stage, stage.home, target), *files)
+    output = user.run(
+        "apply --dry-run --allow-exposed-service-account --allow-externally-managed", parent_of(stage, stage.home, target), *files
+    )
     assert (pull.called, "TemplateInstance" in output) == (changed != "nothing",) * 2
