@@ -163,9 +163,11 @@ def cluster_options[**P, T](command: Callable[P, T]) -> Callable[P, T]:
 
 
 def file_options(more_help: str = "") -> Callable[[Callable[..., None]], Callable[..., None]]:
-    """The options -f, -k and -R. The command gets the argument `paths`. `more_help` continues the help text of -f."""
-    text = f"A file or folder of manifests, or - for standard input. Can be repeated. {more_help}".strip()
-    files = click.option("-f", "--file", "--filename", "paths", multiple=True, type=FILE, metavar="PATH", help=text)
+    """The options -f and -k. The command gets the argument `paths`. `more_help` continues the help text of -f."""
+    text = "A file of manifests, a folder that is read recursively, or - for standard input. Can be repeated."
+    files = click.option(
+        "-f", "--filename", "paths", multiple=True, type=FILE, metavar="PATH", help=f"{text} {more_help}".strip()
+    )
     folders = click.option(
         "-k",
         "--kustomize",
@@ -173,9 +175,6 @@ def file_options(more_help: str = "") -> Callable[[Callable[..., None]], Callabl
         type=FILE,
         metavar="DIR",
         help="A folder with a kustomization.yaml, which is read as with -f. Can be repeated.",
-    )
-    recursive = click.option(
-        "-R", "--recursive", is_flag=True, expose_value=False, help="Has no effect, because folders are always read recursively."
     )
 
     def decorate(command: Callable[..., None]) -> Callable[..., None]:
@@ -188,7 +187,7 @@ def file_options(more_help: str = "") -> Callable[[Callable[..., None]], Callabl
                     raise Misused(f"-k {plain(folder)}: is not a folder with a kustomization.yaml: correct the path, or use -f")
             command(paths=paths + kustomize, **given)
 
-        return files(folders(recursive(with_paths)))
+        return files(folders(with_paths))
 
     return decorate
 

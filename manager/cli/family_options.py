@@ -86,7 +86,7 @@ chart_addresses_option = click.option(
     help="Allow pulling charts from this network, even if it is loopback, link-local or the API server's. Can be repeated.",
 )
 digest_mismatch_option = click.option(
-    "--allow-chart-digest-mismatch/--no-allow-chart-digest-mismatch",
+    "--allow-chart-digest-mismatch",
     is_flag=True,
     help="Accept a chart archive that does not match the digest in its repository's index, as helm does, and log a warning.",
 )

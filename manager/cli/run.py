@@ -123,8 +123,6 @@ def _address() -> str:
 @namespace_option
 @click.option(
     "--listen",
-    "--health-probe-bind-address",
-    "listen",
     default=_address,
     callback=_listen,
     metavar="ADDRESS:PORT",
@@ -158,8 +156,6 @@ def _address() -> str:
 )
 @click.option(
     "--admission-certificate",
-    "--webhook-cert-path",
-    "admission_certificate",
     default="",
     metavar="DIR",
     help="A folder with tls.crt, tls.key and ca.crt for the webhooks, reloaded on change. Default: generated certificates.",

@@ -286,7 +286,7 @@ def test_run_passes_on_the_api_group_options(started: list[Any]) -> None:
         "--family stakater-v1 --family stakater-v2 --take-over --template-service-account a/b --template-v2-service-account c/d "
         "--helm /opt/helm3 --helm /opt/helm4 --chart-address 10.0.0.0/8 --chart-address ::1 --identity i "
         "--allow-chart-digest-mismatch --max-template-steps 7 "
-        "--health-probe-bind-address :8081 --kind templateinstances.templates.v2.stakater.com --kind tr"
+        "--listen :8081 --kind templateinstances.templates.v2.stakater.com --kind tr"
     )
     assert call("run", *words.split()).exit_code == 0
     assert started[1] == settings_with(

@@ -45,7 +45,7 @@ def test_each_flag_has_the_forms_of_kubectl(path):
         values = [parsed(path, f"--dry-run{text}")["dry_run"] for text in ("", "=server", "=client", "=none")]
         assert list(map(bool, values)) == [True, True, True, False]
     if "-f" in options:
-        assert {"--filename", "-k", "--kustomize", "-R", "--recursive"} <= options.keys()
+        assert {"--filename", "-k", "--kustomize"} <= options.keys()
     if "--context" in options and path not in WITHOUT_IMPERSONATION:
         assert {"--kubeconfig", "--as", "--as-group"} <= options.keys(), "use `cluster_options`"
 
@@ -89,7 +89,7 @@ def test_a_flag_that_is_not_understood_is_an_error(line, code, says):
 
 @pytest.mark.parametrize("command", ["plan", "render", "rbac", "apply", "delete", "import capsule", "explain cm/a"])
 def test_an_empty_input_is_an_error(command):
-    result = CliRunner().invoke(main, [*command.split(), "-R", "-f=-"], input="# nothing\n")
+    result = CliRunner().invoke(main, [*command.split(), "-f=-"], input="# nothing\n")
     assert (result.exit_code, "contains no Kubernetes objects" in result.stderr) == (1, True)
 
 
