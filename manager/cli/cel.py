@@ -16,7 +16,7 @@ import click
 from copyhold.apis.problems import Invalid
 from copyhold.apis.values import value_class
 from copyhold.manager.cli.common import plain
-from copyhold.manager.common.yaml_writer import compact_yaml
+from copyhold.manager.common.yaml_writer import to_yaml
 from copyhold.manager.dryrun.files import STDIN, decode, parse_one, read_text
 from copyhold.manager.dryrun.files import name_of as file_name
 from copyhold.policy import cel
@@ -183,7 +183,7 @@ def serialize(what: Mapping[str, Any], output: str) -> str:
     """Format a document as JSON if `output` is `json`, otherwise as YAML."""
     if output == "json":
         return json.dumps(what, indent=2, ensure_ascii=False)
-    return compact_yaml(dict(what), width=120).rstrip("\n")
+    return to_yaml(dict(what)).rstrip("\n")
 
 
 def complaint(error: cel.CelError, text: str) -> list[str]:

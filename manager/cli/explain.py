@@ -65,7 +65,7 @@ def explain(place: str, output: str, word: str, field: str, **given: Any) -> int
       2  wrong usage
     """
     from copyhold.manager.client.inspect.explain import explain as ask
-    from copyhold.manager.common.yaml_writer import compact_yaml
+    from copyhold.manager.common.yaml_writer import to_yaml
 
     sources = PlanSources(files_namespace=place, **given)
 
@@ -81,7 +81,7 @@ def explain(place: str, output: str, word: str, field: str, **given: Any) -> int
         click.echo(json.dumps(document(found), indent=2, ensure_ascii=False, default=expanded))
         return 0
     if output == "yaml":
-        click.echo(compact_yaml(document(found), width=120), nl=False)
+        click.echo(to_yaml(document(found)), nl=False)
         return 0
     for line in lines(found):
         click.echo(plain(line))

@@ -115,12 +115,12 @@ def _report(planned: Planned, omissions: Sequence[Omission], output: str, *, off
 
 
 def _print(document: dict[str, Any], output: str) -> None:
-    from copyhold.manager.common.yaml_writer import compact_yaml
+    from copyhold.manager.common.yaml_writer import to_yaml
 
     if output == "json":
         click.echo(json.dumps(document, indent=2, ensure_ascii=False, default=expanded))
     else:
-        click.echo(compact_yaml(document, width=120), nl=False)
+        click.echo(to_yaml(document), nl=False)
 
 
 def plan_with_progress(view: PlanSources, names: Sequence[str], omit: Callable[[Omission], None] | None = None) -> Planned:

@@ -167,12 +167,10 @@ def as_json(document: Manifest, indent: int | None = None) -> str:
 
 def print_document(document: Manifest, output: str) -> None:
     """Print an object as `yaml` or `json`."""
-    from copyhold.manager.common.yaml_writer import compact_yaml, to_yaml
+    from copyhold.manager.common.yaml_writer import to_yaml
 
     if output == "json":
         click.echo(as_json(document, indent=2))
-    elif (text := compact_yaml(document, width=120)).replace("\n", "").isprintable():
-        click.echo(text, nl=False)
-    else:  # `to_yaml` puts such characters in double quotes, where they can be escaped
+    else:  # `to_yaml` puts non-printable characters in double quotes, where they can be escaped
         escaped = (each if each.isprintable() or each == "\n" else f"\\U{ord(each):08X}" for each in to_yaml(document))
         click.echo("".join(escaped), nl=False)

@@ -65,7 +65,7 @@ def test_a_value_comes_from_a_file_or_standard_input(tmp_path: Path) -> None:
     file = tmp_path / "object.yaml"
     file.write_text("kind: ConfigMap\ndata: {a: '1'}\n")
     assert value("object.data.a", "--var", f"object=@{file}") == "1"
-    assert "value: '2'" in call("object.data.a", "--var", "object=@-", stdin=b"data: {a: '2'}").stdout
+    assert 'value: "2"' in call("object.data.a", "--var", "object=@-", stdin=b"data: {a: '2'}").stdout
 
 
 def test_evaluation_error_exits_with_1_and_shows_the_position() -> None:
