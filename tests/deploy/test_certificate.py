@@ -8,12 +8,16 @@ pytestmark = pytest.mark.e2e
 
 
 def test_the_charts_ca_keeps_its_key(helm: Helm) -> None:
-    """The Secret that the Pods of release 0.2.0 mount is not issued again."""
     rendered = helm.rendered({"admission": {"certManager": {"enabled": True}}})
     leaf, ca = (named(rendered, "Certificate", name)["spec"] for name in ("copyhold-admission", "copyhold-admission-ca"))
     assert named(rendered, "Issuer", leaf["issuerRef"]["name"])["spec"] == {"ca": {"secretName": ca["secretName"]}}
     assert (ca["isCA"], ca["privateKey"]["rotationPolicy"]) == (True, "Never")
-    assert "copyhold-admission-certificate" not in (leaf["secretName"], ca["secretName"])
+
+
+@pytest.mark.parametrize("issuer", [{}, {"name": "internal-ca", "kind": "ClusterIssuer"}], ids=["own CA", "issuerRef"])
+def test_the_certificate_has_one_secret_with_any_issuer(helm: Helm, issuer: dict[str, str]) -> None:
+    rendered = helm.rendered({"admission": {"certManager": {"enabled": True, "issuerRef": issuer}}})
+    assert named(rendered, "Certificate", "copyhold-admission")["spec"]["secretName"] == "copyhold-admission-tls"
 
 
 @pytest.mark.parametrize(("renew_before", "seconds"), [("720h", 604800), ("8h", 14400)])

@@ -1,10 +1,3 @@
-{{- /*
-Up to 0.2.0, the chart's Issuer wrote a self-signed certificate to copyhold-admission-certificate. The Pods of those releases
-cannot change their CA without an outage, so an upgrade leaves that Secret unchanged.
-*/ -}}
-{{- define "copyhold.certificateSecret" -}}
-{{ ternary "copyhold-admission-tls" "copyhold-admission-certificate" (empty .issuerRef) }}
-{{- end -}}
 {{- with .Values.admission.certManager }}
 {{- if .enabled }}
 {{- if not .issuerRef }}
@@ -60,7 +53,7 @@ metadata:
   labels:
     {{- include "copyhold.labels" $ | nindent 4 }}
 spec:
-  secretName: {{ include "copyhold.certificateSecret" . }}
+  secretName: copyhold-admission-tls
   duration: {{ .duration }}
   renewBefore: {{ .renewBefore }}
   dnsNames:

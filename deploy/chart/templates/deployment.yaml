@@ -53,7 +53,7 @@
 {{- with .Values.extraEnv -}}{{- $_ := set $container "env" . -}}{{- end -}}
 {{- if .Values.admission.certManager.enabled -}}
 {{- $_ := set $container "volumeMounts" (append $container.volumeMounts (dict "name" "certificate" "mountPath" "/certificate" "readOnly" true)) -}}
-{{- $volume := dict "name" "certificate" "secret" (dict "secretName" (include "copyhold.certificateSecret" .Values.admission.certManager)) -}}
+{{- $volume := dict "name" "certificate" "secret" (dict "secretName" "copyhold-admission-tls") -}}
 {{- $_ := set $pod.spec "volumes" (append $pod.spec.volumes $volume) -}}
 {{- end -}}
 {{- if .Values.families -}}
