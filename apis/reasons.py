@@ -4,7 +4,11 @@ from enum import StrEnum
 
 
 class Reason(StrEnum):
-    """Reasons of decisions, conditions and Events. Users see the value."""
+    """Reasons of decisions, conditions and Events. Users see `str(reason)`."""
+
+    def __str__(self) -> str:
+        """The value, except that all targets which wait for a confirmation have one reason."""
+        return "PruneBlocked" if self in CHECKS else self.value
 
     # Decisions about a target (see the table in `policy.plan.decide`).
     MISSING = "Missing"  # desired, but does not exist
@@ -49,7 +53,6 @@ class Reason(StrEnum):
     # Failures, ordered by who must act.
     INVALID = "Invalid"
     DUPLICATE_TARGET = "DuplicateTarget"
-    UNSAFE_VALUE = "UnsafeValue"
     RENDER_FAILED = "RenderFailed"
     APPLY_UNSUPPORTED = "ApplyUnsupported"
     CLUSTER_SCOPED = "ClusterScopedKind"
@@ -162,6 +165,12 @@ class Reason(StrEnum):
     TARGETS_LEFT_BEHIND = "TargetsLeftBehind"  # the ServiceAccount was deleted before it could prune the targets
 
 
+CHECKS = {Reason.CONFIRMATION_PENDING: "Deletion", Reason.RECREATE_BLOCKED: "Recreation"}
+"""The reasons that users see as PruneBlocked, each with the `check` of its item in `status.processedItems`.
+
+They differ from the delete budget in what a confirmation allows, so their values are part of digests and of the inventory.
+"""
+
 KEPT = frozenset(
     {
         Reason.REPLACEMENT_PENDING,
@@ -177,7 +186,6 @@ AUTHOR = frozenset(
     {
         Reason.INVALID,
         Reason.DUPLICATE_TARGET,
-        Reason.UNSAFE_VALUE,
         Reason.RENDER_FAILED,
         Reason.APPLY_UNSUPPORTED,
         Reason.CLUSTER_SCOPED,

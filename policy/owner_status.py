@@ -15,8 +15,8 @@ from typing import Any
 from copyhold.apis.meta import Manifest, Ref
 from copyhold.apis.record import Record
 from copyhold.policy.inventory.items import status_items
-from copyhold.policy.inventory.values import REASONS
 from copyhold.policy.upgrade.library_owners import presumed_writer
+from copyhold.policy.upgrade.reasons import stored_reason
 
 ITEMS, INDEX, READY = "processedItems", "targetRecords", "Ready"
 _NAMES = {ITEMS: ITEMS, INDEX: "records"}
@@ -79,7 +79,7 @@ def with_writer(stored: Manifest, patch: Manifest, type_: str) -> Manifest:
 def other_writer(stored: Manifest, type_: str) -> str | None:
     """The type of another condition that reports on the inventory, unless the program has removed or overwritten it."""
     conditions = (each for each in stored.get("conditions") or () if isinstance(each, dict))
-    reported = [str(each.get("type")) for each in conditions if str(each.get("reason")) in REASONS]
+    reported = [str(each.get("type")) for each in conditions if stored_reason(str(each.get("reason")))]
     writer = _writer(stored)
     if writer is None:
         writer = presumed_writer(type_, reported, has_condition=bool(ready_in(stored, type_)))

@@ -77,6 +77,8 @@ class ItemStatus(Ruled):
     """`True`, `False` or `Unknown`."""
     reason: str | None = None
     """A machine-readable reason for the state."""
+    check: str | None = None
+    """With the reason `PruneBlocked`, what needs the confirmation: `Deletion` or `Recreation`. Absent for the delete budget."""
     message: str | None = None
     """A human-readable description of the state. Long messages are truncated."""
     verb: str | None = None

@@ -153,7 +153,7 @@ class Recorder:
     def record(self, notice: Notice) -> None:
         """Queue an Event, or increase the count of a recent identical one."""
         now = self._clock()
-        notice = replace(notice, note=_cut(notice.note, NOTE_BOUND), action=_cut(notice.action or notice.reason, WORD_BOUND))
+        notice = replace(notice, note=_cut(notice.note, NOTE_BOUND), action=_cut(notice.action or str(notice.reason), WORD_BOUND))
         known = self._series.get(notice)
         if known is not None and now - known.last <= SERIES_GAP:
             self._keep(notice, replace(known, last=now, count=known.count + 1))
@@ -306,7 +306,7 @@ def _manifest(notice: Notice, namespace: str, name: str, instance: str, now: dat
         "reportingController": CONTROLLER,
         "reportingInstance": instance,
         "type": notice.type.value,
-        "reason": notice.reason.value,
+        "reason": str(notice.reason),
         "action": notice.action,
         "note": notice.note,
         "regarding": regarding | ({"namespace": parent.namespace} if parent.namespace else {}),

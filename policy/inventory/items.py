@@ -5,7 +5,7 @@ from sys import intern
 
 from copyhold.apis.intent import Pace
 from copyhold.apis.meta import Key, Manifest, Ref
-from copyhold.apis.reasons import Reason
+from copyhold.apis.reasons import CHECKS, Reason
 from copyhold.apis.record import Record
 from copyhold.apis.seen import parse_seen
 from copyhold.policy.inventory.values import (
@@ -70,6 +70,7 @@ def _item(record: Record, limit: int) -> Manifest:
         seen=str(record.seen),
     )
     item["status"] = {"type": "Ready", "status": ready_status(record), "reason": str(record.reason)} | non_empty(
+        check=CHECKS.get(record.reason, ""),
         message=cut(record.message, limit),
         created=record.created,
         clusterScoped=record.cluster_scoped,
@@ -121,7 +122,7 @@ def _record_of(item: Manifest) -> Record:
         seen=parse_seen(text("seen", "")),
         last_apply=intern(status.get("lastApply", "")),
         ok=status["status"] == "True",
-        reason=parse_reason(status["reason"]),
+        reason=_reason_of(status),
         message=status.get("message", ""),
         gone=status.get("gone", ""),
         change=decode_change(item["change"]) if "change" in item else None,
@@ -137,6 +138,13 @@ def _record_of(item: Manifest) -> Record:
         people=intern(text("people", "")),
     )
     return with_until(record, policy["until"]) if "until" in policy else record
+
+
+def _reason_of(status: Manifest) -> Reason:
+    reason = parse_reason(status["reason"])
+    if reason is not Reason.PRUNE_BLOCKED:
+        return reason
+    return next((each for each, check in CHECKS.items() if check == status.get("check")), reason)
 
 
 def ready_status(record: Record) -> str:

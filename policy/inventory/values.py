@@ -12,11 +12,10 @@ from copyhold.apis.problems import Blocked
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import PendingChange, Record
 from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.upgrade.reasons import stored_reason
 
 MESSAGE = 1_024  # bytes of one message, as JSON
 MESSAGES = 256 * 1_024  # bytes of all messages in one status or one shard
-
-REASONS = {reason.value: reason for reason in Reason}
 
 Records = Mapping[Key, Record]
 
@@ -70,7 +69,7 @@ def non_empty(**values: str | bool) -> Manifest:
 
 def parse_reason(word: str) -> Reason:
     """A newer version may have written an unknown reason. That is harmless, because the reason does not identify the target."""
-    return REASONS.get(word, Reason.WAITING)
+    return stored_reason(word) or Reason.WAITING
 
 
 def cut(message: str, limit: int) -> str:

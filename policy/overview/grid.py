@@ -88,7 +88,7 @@ def matching(rows: Iterable[Row], query: str, state: State | None) -> list[Row]:
         cells = {
             column: cell
             for column, cell in row.cells.items()
-            if fits(cell.state, str(cell.record.key), cell.record.tenant, cell.record.reason)
+            if fits(cell.state, str(cell.record.key), cell.record.tenant, str(cell.record.reason))
         }
         if cells or (row.standing and fits(row.standing.state, row.namespace, row.standing.label)):
             kept.append(replace(row, cells=cells))

@@ -105,3 +105,24 @@ def test_each_field_of_the_spec_reaches_the_policy():
     assert values.keys() - ResourcePolicy.model_fields.keys() == {"until"}  # only the library has it
     for name in ResourcePolicy.model_fields:
         assert getattr(ResourcePolicy.model_construct(**{name: values[name]}).lower(), name) == values[name]
+
+
+@pytest.mark.parametrize("reason", [Reason.PRUNE_BLOCKED, Reason.CONFIRMATION_PENDING, Reason.RECREATE_BLOCKED])
+def test_each_wait_for_a_confirmation_shows_one_reason_and_is_read_back(reason):
+    records = {PLAIN.key: replace(PLAIN, reason=reason, change=PendingChange(confirmed=reason))}
+    [item] = orjson.loads(orjson.dumps(status_items(records.values())))
+    assert item["status"]["reason"] == f"{reason}" == "PruneBlocked"
+    assert records_of([item]) == decode(encode("shard", 0, records)) == records
+
+
+@pytest.mark.parametrize(
+    ("stored", "reason"),
+    [
+        ("ConfirmationPending", Reason.CONFIRMATION_PENDING),
+        ("RecreateBlocked", Reason.RECREATE_BLOCKED),
+        ("UnsafeValue", Reason.INVALID),
+    ],
+)
+def test_a_reason_of_an_earlier_release_is_read(stored, reason):
+    [item] = status_items([PLAIN])
+    assert records_of([item | {"status": item["status"] | {"reason": stored}}])[PLAIN.key].reason is reason

@@ -107,7 +107,7 @@ def _recreate(it):
         (_replacement, "waits", "ReplacementPending"),
         (_shared, "stays", ""),
         (_handover, "stays", "HandoverPending"),
-        (_recreate, "waits", "RecreateBlocked"),
+        (_recreate, "waits", "PruneBlocked"),
     ],
 )
 def test_an_unwanted_target_is_deleted_waits_or_stays(stage, situation, result, reason):

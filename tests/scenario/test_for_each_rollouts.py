@@ -118,7 +118,7 @@ def test_the_waiting_data_of_a_deleted_item_delays_no_wave(stage, when, confirm)
 
     if when != "together":
         stage.delete(deleted)
-        eventually(lambda: "SourcePending" in (text := str(stage.read(parent)["status"])) or "ConfirmationPending" in text)
+        eventually(lambda: "SourcePending" in (text := str(stage.read(parent)["status"])) or "PruneBlocked" in text)
     else:
         manager.stop()
         stage.delete(deleted)

@@ -109,7 +109,7 @@ def test_recreate_spares_an_orphan_target_and_the_remedy_works(stage):
     eventually(lambda: it.uid(CLAIM) != uid)
     stage.api.merge_patch(it.at(CLAIM), {"metadata": {"finalizers": None}}).expect(200, 404)  # as the protection controller does
     stage.ready(parent)
-    assert "RecreateBlocked" in it.edit(parent, claim("slow"), ready="False")
+    assert "recreating the object needs a confirmation" in it.edit(parent, claim("slow"), ready="False")
 
 
 @pytest.mark.essential

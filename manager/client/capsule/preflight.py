@@ -96,7 +96,7 @@ class Preflight:
         if changed := [change.path for change in target.preview.changes if change.path not in dropped]:
             return f"Copyhold would change {', '.join(changed[:5])}: {_ALIGN}"
         if target.count not in ("adopt", "apply"):
-            return target.message or target.reason
+            return target.message or str(target.reason)
         lost = [] if target.decision.metadata_only else unrendered_fields(found, predecessor.prefix, desired.manifest)
         copied = any(".namespacedItems[" in source for source in desired.sources)
         if lost and not (copied and all(path.startswith(".metadata.") for path in lost)):

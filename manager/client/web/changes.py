@@ -123,7 +123,7 @@ def _change(key: Key, target: PlannedTarget) -> ChangeEntry:
     lines += [line for path, owner in sorted(preview.taken.items()) for line in (f"@ {path}", f"  (set by {owner})")]
     warning = note = ""
     if not target.succeeds:
-        warning = target.message or target.reason
+        warning = target.message or str(target.reason)
     elif target.deletes_data:
         warning = "Any data in the object is deleted."
     if preview.changes and all(each.before is None and each.after is None for each in preview.changes):

@@ -51,6 +51,7 @@ from copyhold.policy.rollout.messages import halt_remedy, missing_targets, next_
 from copyhold.policy.rollout.progress import Phase, Progress
 from copyhold.policy.rollout.workloads import pod_hint
 from copyhold.policy.upgrade.parents import stalled_at_upgrade
+from copyhold.policy.upgrade.reasons import stored_reason
 
 MAX_LISTED_FAILURES = 3
 """How many failures a message lists."""
@@ -409,7 +410,7 @@ def _cordoned_ready(status_input: StatusInput) -> tuple[str, Reason, str]:
     ready = ready_of(status_input.parent.status)
     applied = is_applied(status_input.parent)
     if (ready.get("status") == "False" and ready["reason"] != Reason.CORDONED) or (ready.get("status") == "True" and applied):
-        return ready["status"], Reason(ready["reason"]), ready["message"]
+        return ready["status"], stored_reason(ready["reason"]) or Reason.FAILED, ready["message"]
     if is_waiting(status_input):
         return "Unknown", Reason.CORDONED, f"paused by spec.cordoned: {_waiting_message(status_input)}"
     if applied:

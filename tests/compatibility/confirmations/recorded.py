@@ -13,6 +13,8 @@ from pathlib import Path
 
 import yaml
 
+from copyhold.apis.reasons import Reason
+from copyhold.policy.inventory.items import records_of
 from tests.compatibility.record_data import NAMESPACE
 from tests.support.api import Manifest, ref
 from tests.support.stage import VERSION
@@ -59,4 +61,4 @@ def as_file(manifest: Manifest, kubeconfig: Path) -> tuple[str, str]:
 def waiting(manifest: Manifest) -> set[str]:
     """The kinds of a parent's targets whose deletion waits for a confirmation."""
     items = manifest["status"].get("processedItems", ())
-    return {each["kind"] for each in items if each["status"].get("reason") == "ConfirmationPending"}
+    return {key.kind for key, record in records_of(items).items() if record.reason == Reason.CONFIRMATION_PENDING}

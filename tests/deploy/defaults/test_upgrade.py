@@ -78,7 +78,7 @@ def populate(site, home):
 
 
 def waits_for_confirmation(site, parent):
-    return "ConfirmationPending" in str(site.api.get(parent).expect(200).body["status"])
+    return "PruneBlocked" in str(site.api.get(parent).expect(200).body["status"])
 
 
 @pytest.mark.parametrize("way", ALLOWED)

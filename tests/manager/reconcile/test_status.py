@@ -73,8 +73,8 @@ CASES = [
     pytest.param(standing(), _row(SUCCEEDED), "Current", "no target is desired or exists", id="no targets"),
     pytest.param(standing(well(), ill()), _row(FAILED), "InProgress", "a user must act, and Copyhold retries", id="one failed"),
     pytest.param(
-        standing(ill(reason=Reason.UNSAFE_VALUE)),
-        _row(FAILED, stalled=Reason.UNSAFE_VALUE),
+        standing(ill(reason=Reason.DUPLICATE_TARGET)),
+        _row(FAILED, stalled=Reason.DUPLICATE_TARGET),
         "Failed",
         "only an edit can fix it",
         id="the author's mistake in a target",

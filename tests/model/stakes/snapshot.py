@@ -61,7 +61,7 @@ class Report(NamedTuple):
         for item in self.status.get("processedItems", ()):
             names = item.get("namespace", item["name"]), item["name"]
             if tuple(name.partition("-")[0] for name in names) == key:
-                return item["status"]["reason"] in ("PruneBlocked", "ConfirmationPending", "RecreateBlocked")
+                return item["status"]["reason"] == "PruneBlocked"
         return False
 
     def offer(self, annotation):

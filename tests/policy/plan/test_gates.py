@@ -18,9 +18,9 @@ DOCS = Path(__file__).parents[3] / "docs"
 
 
 def test_the_manual_lists_the_waits_in_the_order_of_the_gates():
-    listed = re.findall(r"^\| `(\w+)` \|", (DOCS / "reference/deletion.md").read_text(), re.MULTILINE)
+    listed = re.findall(r"^\| `(\w+)`", (DOCS / "reference/deletion.md").read_text(), re.MULTILINE)
     waits = dict.fromkeys(gate.wait for gate in GATES if gate.wait)
-    assert listed == [Reason.UNRESOLVED, Reason.PRUNE_BLOCKED, *waits, Reason.TERMINATING]
+    assert listed == [Reason.UNRESOLVED, Reason.PRUNE_BLOCKED, *map(str, waits), Reason.TERMINATING]
 
 
 def test_no_evidence_has_a_default():

@@ -35,7 +35,7 @@ def test_pending_work_of_another_parent_is_left_out(stage, admin):
     guarded = group(CLAIM, policy={"confirmDeletion": True})
     other = ready(stage, "other", space, guarded, copies(source))
     stage.edit(other, resources=[copies(source) | {"namespaceNames": {"include": [space]}}])
-    stage.becomes(other, lambda found: "ConfirmationPending" in str(found["status"]))
+    stage.becomes(other, lambda found: "PruneBlocked" in str(found["status"]))
     assert "Deletions of data" in plan(admin.kubeconfig).stdout
 
     parent = parent_of(stage, space, config_map("a"))

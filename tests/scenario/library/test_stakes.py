@@ -99,7 +99,7 @@ def test_after_until_only_data_waits_for_a_confirmation(shop, clock):
     shop.reconcile(owner, group)
     clock[0] += HOUR
     result = shop.settled(owner, replace(group, policy=CONFIRM))
-    assert [(item.name, item.reason) for item in result.items] == [("data", "ConfirmationPending")]
+    assert [(item.name, item.reason) for item in result.items] == [("data", "PruneBlocked")]
 
 
 @pytest.mark.parametrize("access", ["passed", "dropped at its end", "dropped earlier"])

@@ -88,9 +88,9 @@ NO_ADVICE = """
     Missing Drifted Changed Unchanged Terminating ConditionNotMet NotWanted HeldByAnother Replaced Absent Waiting Restored
     AwaitingRestore ClusterObject RolloutPending Unavailable Stale VersionGone RemovedByManager Created ReviewNeeded
     ApprovalRecorded Approved Denied Activating Activated Retrying Expired RolloutWaveStarted RolloutResumed RolloutPromoted
-    RolloutCompleted Progressing Active Deleting TakeOver UnsafeValue SourcePending SubjectsRemoved HandedOver
+    RolloutCompleted Progressing Active Deleting TakeOver SourcePending SubjectsRemoved HandedOver
 """
-"""These report progress, end by themselves, or come only from earlier releases."""
+"""These report progress, or end by themselves."""
 
 QUOTING = """
     Failed ApplyFailed Refused StatusNotWritten ErrorRenderingGoTemplate ErrorParsingGoTemplate ErrorRenderingHelmChart

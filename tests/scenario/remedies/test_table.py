@@ -31,7 +31,7 @@ def test_the_advice_works(stage: Stage, server: Access, tmp_path: Path, row: Row
     row.provoke(scene)
     with user():
         message = scene.says(*row.remedies, hear=row.hear)
-    assert row.reason in (None, Reason.SOURCE_MISSING) or row.reason in message  # a failure to render shows only its message
+    assert row.reason in (None, Reason.SOURCE_MISSING) or str(row.reason) in message  # a failure to render shows only its message
     assert [text for text in row.never if text in message] == []
 
     with nullcontext() if "an administrator" in advice else user():

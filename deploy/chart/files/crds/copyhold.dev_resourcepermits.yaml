@@ -396,6 +396,10 @@ spec:
                         reason:
                           description: A machine-readable reason for the state.
                           type: string
+                        check:
+                          description: 'With the reason `PruneBlocked`, what needs the confirmation: `Deletion` or `Recreation`.
+                            Absent for the delete budget.'
+                          type: string
                         message:
                           description: A human-readable description of the state. Long messages are truncated.
                           type: string
