@@ -89,7 +89,7 @@ def of_family(family: Family, accounts: Accounts) -> Identity:
     """The shared ServiceAccount of an API group. It may be in a guarded namespace, because an administrator has chosen it."""
     chosen = accounts.families.get(family)
     if chosen is None:
-        remedy = f"start the controller with {_FLAGS[family]} NAMESPACE/NAME, or give a plan the chart's --values"
+        remedy = f"start the controller with {_FLAGS[family]} NAMESPACE/NAME, or add --values to a plan"
         message = f"no ServiceAccount is configured for Template instances: {remedy}"
         raise Blocked(Reason.ACCOUNT_MISSING, message)
     return chosen

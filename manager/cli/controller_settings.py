@@ -78,5 +78,5 @@ async def find_controllers(cluster: ClusterReader) -> tuple[str, Sequence[Publis
 
 
 def _note_unknown(cause: str) -> None:
-    remedy = "run this version of the controller with its roles, or give plan, render, explain and rbac the chart's --values"
+    remedy = "run this version of the controller with its roles, or add --values to plan, render, explain or rbac"
     say(f"copyhold: note: the controller's settings are unknown ({cause}): {remedy}")

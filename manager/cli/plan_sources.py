@@ -304,7 +304,9 @@ def _note_ignored_tenants(found: Sequence[Found], used: TenantSource) -> None:
 
     other, group = ("copyhold", GROUP) if used == "capsule" else ("capsule", capsule.GROUP)
     if item := next((item for item in found if Ref.of(item.manifest).key[:2] == (group, "Tenant")), None):
-        say(f"copyhold: note: {item.where}: the Tenants of {group} are ignored: to use them, set `tenants: {other}` in --values")
+        say(
+            f"copyhold: note: {item.where}: the Tenants of {group} are ignored: to use them, add --values with `tenants: {other}`"
+        )
 
 
 async def _check_permit_templates(found: Sequence[Found], renderer: Renderer) -> None:

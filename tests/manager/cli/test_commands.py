@@ -114,7 +114,7 @@ def test_files_come_from_standard_input_too() -> None:
         pytest.param(["--kubeconfig", "/nonexistent"], "copyhold: ", id="no kubeconfig"),
         pytest.param(["--sideways"], "No such option", id="a wrong option"),
         pytest.param(["-o", "xml"], "Invalid value", id="a wrong format"),
-        pytest.param(["--values", "absent"], "absent: no such file", id="no values"),
+        pytest.param(["--values", "absent"], "--values: absent: cannot be read", id="no values"),
         pytest.param(["--values", "-", "-f", "-"], "cannot both read standard input", id="two readers of standard input"),
     ],
 )

@@ -130,12 +130,12 @@ PLAN_ROWS = {
     "plan with a Tenant of Capsule": row(
         "plan {file} {more}",
         tenant_of_capsule,
-        {"are ignored: to use them, set `tenants: capsule` in --values": replan(tenants_of("capsule"))},
+        {"are ignored: to use them, add --values with `tenants: capsule`": replan(tenants_of("capsule"))},
     ),
     "plan with a Tenant of Copyhold": row(
         lambda scene: words(scene, f"plan {{file}} {{more}} {tenants_of('capsule')(scene)}"),
         then(write, write_world),
-        {"are ignored: to use them, set `tenants: copyhold` in --values": replan(tenants_of("copyhold"))},
+        {"are ignored: to use them, add --values with `tenants: copyhold`": replan(tenants_of("copyhold"))},
     ),
     "apply while a team can use the ServiceAccount": row(
         "apply {file} --yes",
