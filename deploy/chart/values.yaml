@@ -117,7 +117,7 @@ charts:
 allowServiceAccounts: []
 
 # The preset for a managed cluster: eks, gke, aks or openshift. If it is empty, the controller detects the platform, and only
-# reserves its namespaces. `none` reserves none. A change adds or prunes targets there: preview it with `copyhold plan --platform`.
+# reserves its namespaces. `none` reserves none. A change adds or prunes targets there: preview it with `copyhold plan --values`.
 platform: ""
 
 # With `platform: eks`, the names of the IAM roles whose session names count as different reviewers. `*` matches any text.
@@ -251,7 +251,8 @@ crds:
 # admission policies. See docs/guides/uninstall.md.
 uninstall:
   enabled: true
-  # keep: parents and targets stay for a new installation. remove: all parents are deleted, and their targets are pruned.
+  # keep: parents and targets stay for a new installation, as with `copyhold uninstall --keep-parents`.
+  # remove: all parents are deleted, and their targets are pruned.
   # remove exports the retained permits to ConfigMaps in the release's namespace.
   targets: keep
   # expire: active permits end, and their access is revoked. keep: their access stays until Copyhold is installed again.

@@ -19,7 +19,6 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from copyhold.apis.problems import Problem
-from copyhold.manager.cli.help_sections import ControllerOption, Sectioned
 from copyhold.manager.cli.kubectl_syntax import command_first, in_click_syntax
 from copyhold.manager.cli.outage import error_lines
 from copyhold.manager.common.frontends import MANAGER as MANAGER
@@ -87,7 +86,6 @@ context_option = click.option("--context", metavar="NAME", help="The kubeconfig 
 default_account_option = click.option(
     "--default-service-account",
     "default_account",
-    cls=ControllerOption,
     type=account,
     metavar="NAMESPACE/NAME",
     help="The ServiceAccount for cluster-scoped parents that do not set spec.serviceAccount.",
@@ -95,7 +93,6 @@ default_account_option = click.option(
 allowed_accounts_option = click.option(
     "--allow-service-account",
     "allowed_accounts",
-    cls=ControllerOption,
     type=account,
     metavar="NAMESPACE/NAME",
     multiple=True,
@@ -103,7 +100,6 @@ allowed_accounts_option = click.option(
 )
 tenant_targets_option = click.option(
     "--max-tenant-targets",
-    cls=ControllerOption,
     type=click.IntRange(min=1),
     default=MAX_TENANT_TARGETS,
     show_default=True,
@@ -167,9 +163,11 @@ def cluster_options[**P, T](command: Callable[P, T]) -> Callable[P, T]:
 
 
 def file_options(more_help: str = "") -> Callable[[Callable[..., None]], Callable[..., None]]:
-    """The options -f, -k and -R. The command gets the argument `paths`. `more_help` continues the help text of -f."""
-    text = f"A file or folder of manifests, or - for standard input. Can be repeated. {more_help}".strip()
-    files = click.option("-f", "--file", "--filename", "paths", multiple=True, type=FILE, metavar="PATH", help=text)
+    """The options -f and -k. The command gets the argument `paths`. `more_help` continues the help text of -f."""
+    text = "A file of manifests, a folder that is read recursively, or - for standard input. Can be repeated."
+    files = click.option(
+        "-f", "--filename", "paths", multiple=True, type=FILE, metavar="PATH", help=f"{text} {more_help}".strip()
+    )
     folders = click.option(
         "-k",
         "--kustomize",
@@ -177,9 +175,6 @@ def file_options(more_help: str = "") -> Callable[[Callable[..., None]], Callabl
         type=FILE,
         metavar="DIR",
         help="A folder with a kustomization.yaml, which is read as with -f. Can be repeated.",
-    )
-    recursive = click.option(
-        "-R", "--recursive", is_flag=True, expose_value=False, help="Has no effect, because folders are always read recursively."
     )
 
     def decorate(command: Callable[..., None]) -> Callable[..., None]:
@@ -192,7 +187,7 @@ def file_options(more_help: str = "") -> Callable[[Callable[..., None]], Callabl
                     raise Misused(f"-k {plain(folder)}: is not a folder with a kustomization.yaml: correct the path, or use -f")
             command(paths=paths + kustomize, **given)
 
-        return files(folders(recursive(with_paths)))
+        return files(folders(with_paths))
 
     return decorate
 
@@ -244,7 +239,6 @@ def own_namespace() -> str:
 
 namespace_option = click.option(
     "--namespace",
-    cls=ControllerOption,
     default=own_namespace,
     metavar="NAME",
     show_default="the Pod's namespace, or copyhold-system",
@@ -270,7 +264,7 @@ def usage_is_1() -> Iterator[None]:
         raise Misused(error.format_message(), error.ctx) from error
 
 
-class Strict(Sectioned):
+class Strict(click.Command):
     """A command in which a usage error exits with 1, because 2 means something else."""
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:

@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from copyhold.manager.cli.common import Progress, failing_plainly, in_loop, plain, say
-from copyhold.manager.cli.help_sections import Sectioned
 from copyhold.manager.cli.plan_sources import PlanSources, looking, source_options
 from copyhold.policy.kube.deep_json import expanded
 
@@ -26,8 +25,15 @@ LONGEST = 80
 """The maximum length of the Template source text that is shown."""
 
 
-@click.command(cls=Sectioned)
-@click.option("-n", "place", default="", metavar="NAMESPACE", help="The namespace of the object, and the default for the files.")
+@click.command()
+@click.option(
+    "-n",
+    "--namespace",
+    "place",
+    default="",
+    metavar="NAMESPACE",
+    help="The namespace of the object, and the default for the files.",
+)
 @source_options
 @click.option(
     "-o", "--output", type=click.Choice(["text", "json", "yaml"]), default="text", show_default=True, help="The output format."
@@ -59,7 +65,7 @@ def explain(place: str, output: str, word: str, field: str, **given: Any) -> int
       2  wrong usage
     """
     from copyhold.manager.client.inspect.explain import explain as ask
-    from copyhold.manager.common.yaml_writer import compact_yaml
+    from copyhold.manager.common.yaml_writer import to_yaml
 
     sources = PlanSources(files_namespace=place, **given)
 
@@ -75,7 +81,7 @@ def explain(place: str, output: str, word: str, field: str, **given: Any) -> int
         click.echo(json.dumps(document(found), indent=2, ensure_ascii=False, default=expanded))
         return 0
     if output == "yaml":
-        click.echo(compact_yaml(document(found), width=120), nl=False)
+        click.echo(to_yaml(document(found)), nl=False)
         return 0
     for line in lines(found):
         click.echo(plain(line))

@@ -1,4 +1,4 @@
-"""Decides whether `copyhold delete --keep` can keep the targets of a parent, and prepares the parent for it."""
+"""Decides whether `copyhold delete --orphan` can keep the targets of a parent, and prepares the parent for it."""
 
 from copyhold.apis.intent import Deletion
 from copyhold.apis.kind import Parent
@@ -9,17 +9,17 @@ from copyhold.policy.apply.field_managers import deploying_tool
 from copyhold.policy.plan.deletion import lacks_finalizer
 
 
-def check_keepable(parent: Parent, *, force: bool) -> None:
+def check_keepable(parent: Parent, *, allow_external: bool) -> None:
     """Raise a Problem if a target could be deleted, or stay locked."""
     if not parent.traits.has_groups or not parent.kind.is_parent or OFFER in parent.annotations:
-        fault = "--keep is only for a TenantResource or GlobalTenantResource that is no part of an offer"
+        fault = "--orphan is only for a TenantResource or GlobalTenantResource that is no part of an offer"
         raise Invalid(Reason.INVALID, f"{parent}: {fault}: omit the flag, and check in the plan what is deleted")
     if parent.deleting:
         return
     if lacks_finalizer(parent):
         fault = f"{parent} has lost its finalizer, so its targets would stay locked"
         raise Blocked(Reason.WAITING, f"{fault}: run this command again when the controller has restored it")
-    if not force and (tool := deploying_tool(parent.object)):
+    if not allow_external and (tool := deploying_tool(parent.object)):
         remedy = "set policy.deletion: Orphan in each group in its source, and remove the parent there only after that is applied"
         raise Blocked(Reason.FOREIGN, f"{parent} is managed by {tool}, which would create it again: {remedy}")
 

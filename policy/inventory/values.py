@@ -69,7 +69,7 @@ def non_empty(**values: str | bool) -> Manifest:
 
 
 def parse_reason(word: str) -> Reason:
-    """A newer version may have written an unknown reason. That is harmless, because the reason does not identify the target."""
+    """Another version may have written an unknown reason. That is harmless, because the reason does not identify the target."""
     return REASONS.get(word, Reason.WAITING)
 
 

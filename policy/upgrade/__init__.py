@@ -6,7 +6,6 @@ A fact that a release did not store is unknown in today's format, and needs no c
 | Stored data | Differs up to | Module | Reader |
 | --- | --- | --- | --- |
 | the status of a parent or a v2 Template | 0.7.0 | `migrate` | the API client |
-| the reasons in records | 0.7.0 | `reasons` | `policy.inventory` |
 | the origins of a target | 0.5.0 | `annotations` | `policy.ssa.origin` |
 | the record of an exception | 0.6.0 | `exceptions` | `policy.permits.exceptions.record` |
 | a permit, whose signed status cannot be converted | 0.1.0 | `permits` | its verifier and its schedule |

@@ -7,7 +7,16 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from copyhold.manager.cli.apply.options import Options, copy_options, files_option, scope_option, shared_options, split_commas
+from copyhold.manager.cli.apply.options import (
+    Options,
+    account_options,
+    copy_options,
+    files_option,
+    key_removal_option,
+    scope_option,
+    shared_options,
+    split_commas,
+)
 from copyhold.manager.cli.common import account, cluster_options, failing_plainly, in_loop, timeout_option
 
 if TYPE_CHECKING:
@@ -17,6 +26,8 @@ if TYPE_CHECKING:
 @click.command()
 @files_option
 @scope_option
+@account_options
+@key_removal_option
 @shared_options
 @failing_plainly
 def apply(paths: tuple[str, ...], **given: Any) -> int:
@@ -48,11 +59,11 @@ def apply(paths: tuple[str, ...], **given: Any) -> int:
 @click.command()
 @click.argument("names", nargs=-1, metavar="[KIND/NAME ...]")
 @files_option
-@click.option("--keep", is_flag=True, help="Keep all targets with their content, and unlock them.")
+@click.option("--orphan", is_flag=True, help="Delete no target. The targets keep their content, and are unlocked.")
 @click.option("--ignore-not-found", is_flag=True, help="Exit with 0 if there is nothing to delete.")
 @shared_options
 @failing_plainly
-def delete(names: tuple[str, ...], paths: tuple[str, ...], keep: bool, ignore_not_found: bool = False, **given: Any) -> int:
+def delete(names: tuple[str, ...], paths: tuple[str, ...], orphan: bool, ignore_not_found: bool = False, **given: Any) -> int:
     """Delete parents or permit templates, and then their generated roles.
 
     A parent is a resource that manages other objects, such as a GlobalTenantResource. The command shows which objects and data
@@ -62,7 +73,7 @@ def delete(names: tuple[str, ...], paths: tuple[str, ...], keep: bool, ignore_no
     \b
     Examples:
       copyhold delete gtr/baseline
-      copyhold delete tr/settings -n shop --keep
+      copyhold delete tr/settings -n shop --orphan
       copyhold delete -f parent.yaml --dry-run
 
     \b
@@ -76,7 +87,7 @@ def delete(names: tuple[str, ...], paths: tuple[str, ...], keep: bool, ignore_no
 
     if bool(names) == bool(paths):
         raise click.UsageError("name either a parent, as in `copyhold delete gtr/baseline`, or a file with -f")
-    return in_loop(delete_parents(names, paths, Options(**given), keeps=keep, ignores_missing=ignore_not_found))
+    return in_loop(delete_parents(names, paths, Options(**given), keeps=orphan, ignores_missing=ignore_not_found))
 
 
 @click.command()
@@ -108,7 +119,7 @@ def reconcile(name: str, **given: Any) -> int:
     """
     from copyhold.manager.cli.apply.reconciling import reconcile_parent
 
-    return in_loop(reconcile_parent(name, Options(yes=True, dry_run=False, skip_rbac=True, force=False, **given)))
+    return in_loop(reconcile_parent(name, Options(yes=True, dry_run=False, skip_rbac=True, **given)))
 
 
 @click.command()
@@ -197,6 +208,7 @@ def reconcile(name: str, **given: Any) -> int:
 )
 @click.option("--export", is_flag=True, help="Print the manifests for Git, and write nothing. They do not contain the source.")
 @scope_option
+@account_options
 @copy_options
 @failing_plainly
 def copy(

@@ -17,6 +17,7 @@ from copyhold.manager.reconcile.planning.plan_context import UnitProblem
 from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
 from copyhold.policy.agenda.requests import HANDLED, handled_token, takes_requests
 from copyhold.policy.health.rules import is_awaited
+from copyhold.policy.inventory.values import REASONS
 from copyhold.policy.kube.conditions import condition as build_condition
 from copyhold.policy.kube.conditions import cut, ready_of
 from copyhold.policy.plan.dependencies import (
@@ -417,7 +418,7 @@ def _cordoned_ready(status_input: StatusInput) -> tuple[str, Reason, str]:
     ready = ready_of(status_input.parent.status)
     applied = is_applied(status_input.parent)
     if (ready.get("status") == "False" and ready["reason"] != Reason.CORDONED) or (ready.get("status") == "True" and applied):
-        return ready["status"], Reason(ready["reason"]), ready["message"]
+        return ready["status"], REASONS.get(ready["reason"], Reason.FAILED), ready["message"]
     if is_waiting(status_input):
         return "Unknown", Reason.CORDONED, f"paused by spec.cordoned: {_waiting_message(status_input)}"
     if applied:

@@ -79,7 +79,7 @@ def populate(site, home):
 
 
 def waits_for_confirmation(site, parent):
-    return "ConfirmationPending" in str(site.api.get(parent).expect(200).body["status"])
+    return "PruneBlocked" in str(site.api.get(parent).expect(200).body["status"])
 
 
 @pytest.mark.parametrize("way", ALLOWED)
@@ -139,11 +139,15 @@ def test_a_rollout_that_waits_for_its_promotion_continues(realserver, helm, rele
             )
             spec = {
                 "serviceAccount": {"namespace": "copyhold-accounts", "name": "app"},
-                "rollout": {"stages": [first, last | {"promotion": "Manual"}]},
+                "rollout": {"stages": [first, last]},
                 "resources": [group(config_map("app", {"v": "1"}))],
             }
             parent = site.ready(api.create(ref(VERSION, "GlobalTenantResource", "app") | {"spec": spec}).expect(201).body)
-            api.merge_patch(parent, {"spec": {"resources": [group(config_map("app", {"v": "2"}))]}}).expect(200)
+            edit = {
+                "rollout": {"stages": [first, last | {"promotion": "Manual"}]},
+                "resources": [group(config_map("app", {"v": "2"}))],
+            }
+            api.merge_patch(parent, {"spec": edit}).expect(200)
             before = eventually(lambda: (now := rollout()).get("waitingFor") == "Promotion" and now)
 
         upgrade(site, helm, way)

@@ -12,7 +12,7 @@ from copyhold.apis.intent import Identity
 from copyhold.apis.kind import EVERY
 from copyhold.manager.app.publisher import PERIOD, RETRY, Publisher, settings_of
 from copyhold.manager.cli.outage import warn_of_outage
-from copyhold.manager.cli.plan_sources import PlanSources
+from copyhold.manager.cli.plan_sources import PlanSources, ValuesFile
 from copyhold.manager.client.overview.controller_health import check_can_start, read_health
 from copyhold.manager.client.web.viewer import Viewer
 from copyhold.manager.election.elector import NoElection
@@ -22,6 +22,8 @@ from copyhold.manager.kube.published_settings import NAME, reader_roles
 from copyhold.manager.transport.client import Client
 from copyhold.manager.transport.endpoint import As
 from copyhold.policy.account import Accounts, by_family
+from copyhold.policy.chart_values import ChartValues
+from copyhold.policy.defaults import MAX_TENANT_TARGETS
 from copyhold.policy.published_settings import AFFECTED_KINDS
 from copyhold.policy.settings import ControllerSettings, assumed_settings
 from copyhold.policy.tenancy import TenantSource
@@ -206,3 +208,11 @@ async def test_a_command_sends_no_refused_request_while_the_controller_runs(
     monkeypatch.setattr(user.cluster, "list", Mock(side_effect=AssertionError("refused")))
     await warn_of_outage(user.cluster, lambda: datetime.now(UTC))
     await check_can_start(user.cluster)
+
+
+async def test_chart_values_replace_the_published_settings(publisher: Publisher, user: Viewer) -> None:
+    await publisher.attempt()
+    sources = PlanSources(values=ValuesFile("values.yaml", ChartValues(max_template_steps=5)))
+    settings = (await sources.with_settings_of(user.cluster)).settings
+    assert (settings.max_template_steps, settings.max_tenant_targets) == (5, MAX_TENANT_TARGETS)
+    assert settings.default_account == Identity(HOME, "distributor")

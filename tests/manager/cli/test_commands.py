@@ -21,6 +21,7 @@ from copyhold.manager.cli.commands import main
 from copyhold.manager.cli.common import plain
 from copyhold.policy.defaults import IMPERSONATION
 from copyhold.policy.settings import FLAGS, ControllerSettings
+from tests.support.chart_values import values_flag
 
 PARENT = """
 apiVersion: copyhold.dev/v1alpha1
@@ -113,7 +114,8 @@ def test_files_come_from_standard_input_too() -> None:
         pytest.param(["--kubeconfig", "/nonexistent"], "copyhold: ", id="no kubeconfig"),
         pytest.param(["--sideways"], "No such option", id="a wrong option"),
         pytest.param(["-o", "xml"], "Invalid value", id="a wrong format"),
-        pytest.param(["--default-service-account", "x"], "is not NAMESPACE/NAME", id="an invalid ServiceAccount"),
+        pytest.param(["--values", "absent"], "--values: absent: cannot be read", id="no values"),
+        pytest.param(["--values", "-", "-f", "-"], "cannot both read standard input", id="two readers of standard input"),
     ],
 )
 def test_every_error_of_plan_exits_with_1(words: list[str], says: str) -> None:
@@ -124,11 +126,12 @@ def test_every_error_of_plan_exits_with_1(words: list[str], says: str) -> None:
     assert "Traceback" not in result.output
 
 
-def test_default_service_account_is_an_option(tmp_path: Path) -> None:
+def test_default_service_account_is_a_chart_value(tmp_path: Path) -> None:
     text = (PARENT % ("Owner", "true")).replace("  serviceAccount: {name: distributor, namespace: platform}\n", "")
     (tmp_path / "all.yaml").write_text(text)
     assert "AccountMissing" in call("plan", "-f", str(tmp_path)).stdout
-    assert "as platform/x" in call("plan", "-f", str(tmp_path), "--default-service-account", "platform/x").stdout
+    values = values_flag(tmp_path, defaultServiceAccount={"existing": "platform/x"})
+    assert "as platform/x" in call("plan", "-f", str(tmp_path), values).stdout
 
 
 # Errors
@@ -283,7 +286,7 @@ def test_run_passes_on_the_api_group_options(started: list[Any]) -> None:
         "--family stakater-v1 --family stakater-v2 --take-over --template-service-account a/b --template-v2-service-account c/d "
         "--helm /opt/helm3 --helm /opt/helm4 --chart-address 10.0.0.0/8 --chart-address ::1 --identity i "
         "--allow-chart-digest-mismatch --max-template-steps 7 "
-        "--health-probe-bind-address :8081 --kind templateinstances.templates.v2.stakater.com --kind tr"
+        "--listen :8081 --kind templateinstances.templates.v2.stakater.com --kind tr"
     )
     assert call("run", *words.split()).exit_code == 0
     assert started[1] == settings_with(
@@ -393,15 +396,17 @@ def test_run_refuses_invalid_options(started: list[Any], words: list[str], says:
     ("words", "says"),
     [
         pytest.param(["release", "configmap"], "Missing argument 'NAME'", id="release without a name"),
-        pytest.param(["uninstall"], "--keep or --remove", id="uninstall without a mode"),
+        pytest.param(["uninstall"], "--orphan or --remove", id="uninstall without a mode"),
         pytest.param(["uninstall", "--hand-over"], "add --family", id="nothing to hand over"),
         pytest.param(
-            ["uninstall", "--remove", "--family", "stakater-v1"], "--family works only with --keep", id="--family with --remove"
+            ["uninstall", "--remove", "--family", "stakater-v1"], "--family works only with --orphan", id="--family with --remove"
         ),
-        pytest.param(["uninstall", "--keep", "--crds", "--family", "stakater-v1"], "leave out --crds", id="--crds with --family"),
+        pytest.param(
+            ["uninstall", "--orphan", "--crds", "--family", "stakater-v1"], "leave out --crds", id="--crds with --family"
+        ),
         pytest.param(
             ["uninstall", "--hand-over", "--stop", "x", "--family", "stakater-v1"],
-            "--stop works only with --keep",
+            "--stop works only with --orphan",
             id="--stop with --hand-over",
         ),
         pytest.param(["uninstall", "--remove", "--timeout", "0"], "0.0 is not in the range", id="a timeout of zero"),

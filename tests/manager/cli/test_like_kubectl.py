@@ -37,13 +37,15 @@ def test_each_flag_has_the_forms_of_kubectl(path):
         elif not name.startswith("--"):
             value = option.type.choices[-1] if isinstance(option.type, click.Choice) else "a=b"
             assert parsed(path, f"{name}={value}") == parsed(path, name + value) == parsed(path, name, value) != parsed(path)
+    if "-n" in options:
+        assert options["-n"] is options["--namespace"]
     if "--timeout" in options:
         assert {parsed(path, f"--timeout={text}")["timeout"] for text in ("90", "90.0", "90s", "1m30s", "1.5m")} == {90}
     if "--dry-run" in options:
         values = [parsed(path, f"--dry-run{text}")["dry_run"] for text in ("", "=server", "=client", "=none")]
         assert list(map(bool, values)) == [True, True, True, False]
     if "-f" in options:
-        assert {"--filename", "-k", "--kustomize", "-R", "--recursive"} <= options.keys()
+        assert {"--filename", "-k", "--kustomize"} <= options.keys()
     if "--context" in options and path not in WITHOUT_IMPERSONATION:
         assert {"--kubeconfig", "--as", "--as-group"} <= options.keys(), "use `cluster_options`"
 
@@ -87,7 +89,7 @@ def test_a_flag_that_is_not_understood_is_an_error(line, code, says):
 
 @pytest.mark.parametrize("command", ["plan", "render", "rbac", "apply", "delete", "import capsule", "explain cm/a"])
 def test_an_empty_input_is_an_error(command):
-    result = CliRunner().invoke(main, [*command.split(), "-R", "-f=-"], input="# nothing\n")
+    result = CliRunner().invoke(main, [*command.split(), "-f=-"], input="# nothing\n")
     assert (result.exit_code, "contains no Kubernetes objects" in result.stderr) == (1, True)
 
 

@@ -20,7 +20,7 @@ FOLLOWED = {
     "restart/test_restart.py::test_a_paused_deployment_is_reported_and_not_awaited": "RestartPending",
     "test_drift.py::test_two_writers_that_fight_are_slowed_down_and_reported": "Contested",
     "test_generated_roles.py::test_a_deleted_prune_role_can_be_ended_while_its_parent_stays": "RoleDeletionPending",
-    "apply/test_teams.py::test_a_new_account_in_a_tenants_namespace_needs_force_and_is_listed": "AccountExposed",
+    "apply/test_teams.py::test_a_new_account_in_a_tenants_namespace_needs_a_flag_and_is_listed": "AccountExposed",
     "test_health.py::test_ready_and_dependants_follow_the_health_of_a_deployment": "Unhealthy",
     "test_precedence.py::test_both_parents_name_the_fields_of_a_tenant_in_a_locked_object": "Protected",
     "test_rbac_remedies.py::test_remedy_works_for_a_kind_that_the_controller_may_not_watch": "WatchForbidden",
@@ -88,9 +88,9 @@ NO_ADVICE = """
     Missing Drifted Changed Unchanged Terminating ConditionNotMet NotWanted HeldByAnother Replaced Absent Waiting Restored
     AwaitingRestore ClusterObject RolloutPending Unavailable Stale VersionGone RemovedByManager Created ReviewNeeded
     ApprovalRecorded Approved Denied Activating Activated Retrying Expired RolloutWaveStarted RolloutResumed RolloutPromoted
-    RolloutCompleted Progressing Active Deleting TakeOver UnsafeValue SourcePending SubjectsRemoved HandedOver
+    RolloutCompleted Progressing Active Deleting TakeOver SourcePending SubjectsRemoved HandedOver
 """
-"""These report progress, end by themselves, or come only from earlier releases."""
+"""These report progress, or end by themselves."""
 
 QUOTING = """
     Failed ApplyFailed Refused StatusNotWritten ErrorRenderingGoTemplate ErrorParsingGoTemplate ErrorRenderingHelmChart
