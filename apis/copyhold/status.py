@@ -281,7 +281,7 @@ class Versioned(Ruled):
     """The behaviours that the object has kept since an upgrade. Each one ends with the next edit of `spec`, or earlier."""
 
 
-class ResourceStatus(Versioned, InventoryStatus):
+class ResourceStatus(InventoryStatus, Versioned):
     """The observed state of this object and its targets."""
 
     summary: str | None = None

@@ -1096,7 +1096,34 @@ spec:
           status:
             description: The observed state of this object and its targets.
             type: object
+            x-kubernetes-preserve-unknown-fields: true
             properties:
+              format:
+                description: The version of the format of this status.
+                type: integer
+                format: int64
+              waitsForEdit:
+                description: The behaviours that the object has kept since an upgrade. Each one ends with the next edit of
+                  `spec`, or earlier.
+                type: array
+                items:
+                  description: A behaviour that the object has kept since an upgrade.
+                  type: object
+                  required:
+                  - behaviour
+                  - generation
+                  properties:
+                    behaviour:
+                      description: The name of the behaviour, which the upgrade guide explains.
+                      type: string
+                    generation:
+                      description: The behaviour ends when `metadata.generation` differs from this.
+                      type: integer
+                      format: int64
+                    templateGeneration:
+                      description: The behaviour also ends when the generation of the instance's Template differs from this.
+                      type: integer
+                      format: int64
               observedGeneration:
                 description: The `metadata.generation` that this status is based on.
                 type: integer
@@ -1389,32 +1416,6 @@ spec:
                           description: The number of targets in the TargetRecord.
                           type: integer
                           format: int64
-              format:
-                description: The version of the format of this status.
-                type: integer
-                format: int64
-              waitsForEdit:
-                description: The behaviours that the object has kept since an upgrade. Each one ends with the next edit of
-                  `spec`, or earlier.
-                type: array
-                items:
-                  description: A behaviour that the object has kept since an upgrade.
-                  type: object
-                  required:
-                  - behaviour
-                  - generation
-                  properties:
-                    behaviour:
-                      description: The name of the behaviour, which the upgrade guide explains.
-                      type: string
-                    generation:
-                      description: The behaviour ends when `metadata.generation` differs from this.
-                      type: integer
-                      format: int64
-                    templateGeneration:
-                      description: The behaviour also ends when the generation of the instance's Template differs from this.
-                      type: integer
-                      format: int64
               summary:
                 description: The message of the Ready condition, shortened for `kubectl get`. A cordoned parent may show its
                   drift instead.

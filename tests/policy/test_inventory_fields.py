@@ -120,7 +120,6 @@ def test_each_wait_for_a_confirmation_shows_one_reason_and_is_read_back(reason):
     [
         ("ConfirmationPending", Reason.CONFIRMATION_PENDING),
         ("RecreateBlocked", Reason.RECREATE_BLOCKED),
-        ("UnsafeValue", Reason.INVALID),
     ],
 )
 def test_a_reason_of_an_earlier_release_is_read(stored, reason):

@@ -3,6 +3,8 @@
 import pytest
 
 from copyhold.apis.copyhold import globaltenantresource, tenantresource
+from copyhold.apis.crd import crd
+from copyhold.apis.kind import EVERY, kinds
 from copyhold.apis.optional_kinds import LEGACY_INSTANCE, V1_INSTANCE, V2_INSTANCE, V2_TEMPLATE
 from copyhold.apis.status_format import OldBehaviour, keeps, still_waiting
 from copyhold.policy.upgrade.migrate import migrate
@@ -78,3 +80,11 @@ def test_a_behaviour_ends_with_an_edit_of_the_instance_or_of_the_template_that_i
     instance["status"] = still_waiting(instance, first)
     assert [keeps(instance, OldBehaviour.RENDERS_OFFLINE, each) for each in (first, None, edited)] == [True, True, False]
     assert still_waiting(instance, edited) == still_waiting(instance | {"metadata": {"generation": 3}}, first) == {}
+
+
+@pytest.mark.parametrize("kind", [each for each in kinds(EVERY) if each.is_parent and not each.traits.signed_status], ids=str)
+def test_the_api_server_keeps_the_old_fields_until_they_are_converted(kind):
+    [version] = crd(kind)["spec"]["versions"]
+    status = version["schema"]["openAPIV3Schema"]["properties"]["status"]
+    assert all(each["x-kubernetes-preserve-unknown-fields"] for each in (status, status["properties"].get("rollout", status)))
+    assert migrated(kind, {"keptFor": ""})["status"].keys().isdisjoint({"keptFor"})
