@@ -75,7 +75,7 @@ def test_the_wheel_runs_the_first_tutorial_outside_the_checkout(dist: Path, kube
     with zipfile.ZipFile(dist / WHEEL) as wheel:
         assert not [name for name in wheel.namelist() if name.startswith(("tests/", "bench/"))]
     environment = {"PATH": f"{venv}/bin:{kubectl.parent}:/usr/bin:/bin", "HOME": str(folder)}
-    location = subprocess.check_output(["python", "-c", "import manager; print(manager.__file__)"], cwd=folder, env=environment)
+    location = subprocess.check_output(["python", "-c", "import copyhold; print(copyhold.__file__)"], cwd=folder, env=environment)
     assert location.decode().startswith(str(venv))
     (steps,) = sections((ROOT / "docs/tutorials/first-globaltenantresource.md").read_text(), whole=True)
     with closing(Terminal(folder, environment, tmp_path)) as terminal:

@@ -28,9 +28,10 @@ def test_dockerignore_allows_exactly_the_copied_paths() -> None:
 
 def test_every_package_of_the_wheel_is_copied() -> None:
     text = (ROOT / "pyproject.toml").read_text()
-    (packages,) = re.findall(r"^packages = (\[\"apis.*\])$", text, re.MULTILINE)[:1]
+    (packages,) = re.findall(r"^packages = (\[\"copyhold.*\])$", text, re.MULTILINE)[:1]
     top_level = {each for each in copied() if "/" not in each}
-    assert set(json.loads(packages)) | {"pyproject.toml", "README.md", "LICENSE"} == top_level
+    linked = {each.name for each in (ROOT / "copyhold").iterdir() if each.is_symlink()}
+    assert set(json.loads(packages)) | linked | {"pyproject.toml", "README.md", "LICENSE"} == top_level
 
 
 def test_the_user_of_the_image_is_a_number() -> None:

@@ -225,7 +225,7 @@ async def test_dropped_status_fields_are_removed():
     await memory.write(many(1), {"serviceAccount": {"namespace": "a"}, "absent": None})
     status = parent(objects).status
     assert status["serviceAccount"] == {"namespace": "a"}
-    assert set(status) == {"serviceAccount", "size", "processedItems"}
+    assert set(status) == {"format", "serviceAccount", "size", "processedItems"}
 
 
 async def test_shard_names_its_parent_and_has_no_owner_reference():

@@ -169,7 +169,7 @@ def site(server, folder):
         access = stack.enter_context(beside(server) if server.programs else EmbeddedServer(plain=True)).access
         made = Site(access, stack.enter_context(Api(access.plain or access.url, access.ca, access.token)), folder)
         for module in ("controller.controller", "controller.status_loop", "permits.controller.template_checks"):
-            stack.enter_context(patch(f"manager.{module}.Queue", made.queue))
+            stack.enter_context(patch(f"copyhold.manager.{module}.Queue", made.queue))
         for module in ("runners", "template_checks"):
             stack.enter_context(patch(f"copyhold.manager.permits.controller.{module}.monotonic", made.monotonic))
         stack.callback(made.replica.stop)

@@ -109,5 +109,6 @@ def test_an_offer_is_a_note_while_kubectl_shares_its_spec_with_argo_cd(managers,
 
 @pytest.mark.parametrize("is_stalled", [True, False])
 def test_a_parent_says_that_it_has_waited_for_its_dependency_since_the_upgrade(is_stalled):
-    [finding] = findings([subject("Ready False DependencyNotReady", stalledAtUpgrade=is_stalled, failures=[])], NOW)
+    waits = [{"behaviour": "StrictWaits"}] * is_stalled
+    [finding] = findings([subject("Ready False DependencyNotReady", waitsForEdit=waits, failures=[])], NOW)
     assert ("edit the spec of this parent" in finding.remedy) is is_stalled

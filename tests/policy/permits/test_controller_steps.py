@@ -84,8 +84,7 @@ def test_every_step_is_allowed_only_from_its_phases(name: str, phase: Phase | No
 @pytest.mark.parametrize("phase", [phase for phase in PHASES if phase not in (None, Phase.FAILED, Phase.PENDING)], ids=str)
 def test_every_phase_sets_its_own_ready_condition(phase: Phase) -> None:
     condition = ready_of(in_phase(phase))
-    message = condition["message"].removeprefix("the ")  # the denial of a signed request without a time
-    assert (condition["status"], condition["reason"], message) == READY_BY_PHASE[phase]
+    assert (condition["status"], condition["reason"], condition["message"]) == READY_BY_PHASE[phase]
 
 
 def test_permit_that_cannot_be_prepared_stays_created_and_reports_why() -> None:

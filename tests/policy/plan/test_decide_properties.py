@@ -124,7 +124,7 @@ def test_false_or_failed_condition_writes_no_content(of: Item) -> None:
         return
     decision = decide(of, OWNER)
     assert decision.verb is Verb.SKIP
-    assert not decision.metadata_only or (of.condition is False and _proven(of))
+    assert not decision.metadata_only or (of.condition is False and _is_managed(of))  # the recorded UID is a proof too
 
 
 @given(items())

@@ -42,7 +42,9 @@ def test_a_request_is_compared_by_its_grants_once_it_is_rendered(opened: Open, w
 
 
 def test_a_warning_that_the_server_has_sent_is_not_repeated(opened: Open, monkeypatch: pytest.MonkeyPatch) -> None:
-    async def create(*_: Any, **__: Any) -> Manifest:
+    async def create(_: Any, resource: Any, *__: Any, **___: Any) -> Manifest:
+        if resource.kind == "SelfSubjectAccessReview":
+            return {"status": {"allowed": True}}
         for warning in overlap.overlap_warnings(permit("new"), [active()], NOW):
             options.warn_once(warning)
         return permit("new")

@@ -13,8 +13,8 @@ from copyhold.manager.render.helm.tempdir import TempDir
 OTHER = """
 import sys, tempfile
 tempfile.tempdir = sys.argv[1]
-from copyhold.manager.stakater.folder import Folder
-folder = Folder()
+from copyhold.manager.render.helm.tempdir import TempDir
+folder = TempDir()
 (folder.path / "1.tgz").write_text("pulled")
 print(folder.path, flush=True)
 sys.stdin.read()
