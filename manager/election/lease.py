@@ -45,7 +45,7 @@ from copyhold.policy.election.leases import (
     stopping,
 )
 from copyhold.policy.kube.history import marks_of, rewound
-from copyhold.policy.upgrade.leases import CURRENT_PROTOCOL, OUTDATED, PROTOCOL, is_outdated
+from copyhold.policy.upgrade.leases import CURRENT_PROTOCOL, PROTOCOL, UPGRADE_FIRST, is_outdated, replaces_passwords
 
 Clock = Callable[[], float]
 Connect = Callable[[], AbstractAsyncContextManager[Cluster]]
@@ -163,7 +163,7 @@ class LeaseElector:
         self._view = ElectionState(self.identity, shards, terms)
         self._reported_tenures: dict[int, float] = {}  # the tenures that the main loop knows of
         self._strangers: list[str] = []
-        self._outdated: list[str] = []
+        self._awaited: list[str] = []
         self._stop_by: float | None = None
         self._thread = threading.Thread(target=self._main, name="leases", daemon=True)
         self._draining: set[asyncio.Task[None]] = set()
@@ -202,8 +202,9 @@ class LeaseElector:
             return []
 
         now = self._clock()
-        if outdated := awaited_members(view, now):
-            return [f"this replica does not join {', '.join(outdated)}: {OUTDATED}"]
+        # While this replica is not ready, a rolling upgrade stops no old one.
+        if unsafe := sorted(lease.holder for lease in awaited_members(view, now) if lease.replaces_passwords):
+            return [f"this replica does not join {', '.join(unsafe)}: {UPGRADE_FIRST}"]
         failures = self._attempts.failing(now, self._terms.lease)
         if not failures and not view.looked:
             return ["this replica has not read the Leases yet"]
@@ -294,7 +295,6 @@ class LeaseElector:
                 self._set_view(observe(self._view, leases, asked, self._clock()))
                 self._wake.set()
                 self._warn_of_strangers(self._group.strangers(listing.items))
-                self._warn_of_outdated(awaited_members(self._view, self._clock()))
                 await self._watch_briefly(cluster, resource, listing.resource_version)
             except (Problem, TimeoutError) as problem:
                 if reported != (reported := str(problem) or "no answer in time"):
@@ -330,16 +330,24 @@ class LeaseElector:
             log.warning("replicas with another --family share these Leases", replicas=strangers, remedy=remedy)
         self._strangers = strangers
 
-    def _warn_of_outdated(self, outdated: list[str]) -> None:
-        if outdated and outdated != self._outdated:
-            log.error("this replica does not join the others", replicas=outdated, message=OUTDATED)
-        self._outdated = outdated
+    def _note_wait(self, awaited: list[Lease]) -> None:
+        """A replica that waits for older ones writes no Lease, which is no failure."""
+        replicas = sorted(lease.holder for lease in awaited)
+        if replicas:
+            self._attempts = Attempts(self._clock())
+        if replicas and replicas != self._awaited:
+            if any(lease.replaces_passwords for lease in awaited):
+                log.error("this replica does not join the others", replicas=replicas, message=UPGRADE_FIRST)
+            else:
+                log.info("waiting until the replicas of an older release have stopped", replicas=replicas)
+        self._awaited = replicas
 
     async def _run_protocol(self, cluster: Cluster, resource: Resource) -> None:
         """Decide and act until all Leases are released. A slow request delays no other Lease."""
         while (self._requests or not is_released(self._view)) and (self._stop_by is None or self._clock() < self._stop_by):
             view, actions = step(self._view, self._clock())
             self._set_view(view)
+            self._note_wait(awaited_members(view, self._clock()))
             for action in actions:
                 if action.do is LeaseVerb.DRAIN:
                     self._main_loop.call_soon_threadsafe(self._begin_drain, action.shard)
@@ -472,4 +480,5 @@ def lease_of(manifest: Manifest) -> Lease:
         duration=float(spec.get("leaseDurationSeconds") or 0),
         acquired=spec.get("acquireTime") or "",
         outdated=is_outdated(metadata.get("annotations") or {}),
+        replaces_passwords=replaces_passwords(metadata.get("annotations") or {}),
     )

@@ -10,7 +10,7 @@ to a Lease by resourceVersion:
 
 A fence limits only when a write is sent. A write that reached the server in time may still be executed later.
 
-An outdated member must not gain a shard. Each change of the members can give it one, so a replica does not join beside it.
+An outdated member must not get a shard from a current one, so a replica joins only when no outdated member is left.
 """
 
 from collections.abc import Iterable, Mapping
@@ -75,7 +75,8 @@ class Lease:
     transitions: int = 0
     duration: float = 4.0
     acquired: str = ""  # wall clock time, only for display
-    outdated: bool = False  # its holder replaces generated passwords when it gains a shard
+    outdated: bool = False  # its holder would misread what this replica stores
+    replaces_passwords: bool = False  # its holder must not gain a shard, not even from another outdated member
 
 
 @value_class
@@ -182,9 +183,9 @@ def has_joined(view: ElectionState) -> bool:
     return known is not None and bool(known.lease.version)
 
 
-def awaited_members(view: ElectionState, now: float) -> list[str]:
+def awaited_members(view: ElectionState, now: float) -> list[Lease]:
     """The outdated members that keep this replica from joining. In a rollback, it has joined already, and keeps its shards."""
-    return [] if has_joined(view) else sorted(lease.holder for lease in _live_member_leases(view, now) if lease.outdated)
+    return [] if has_joined(view) else [lease for lease in _live_member_leases(view, now) if lease.outdated]
 
 
 def _live_member_leases(view: ElectionState, now: float) -> list[Lease]:

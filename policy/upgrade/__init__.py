@@ -10,7 +10,7 @@ A fact that a release did not store is unknown in today's format, and needs no c
 | the record of an exception | 0.6.0 | `exceptions` | `policy.permits.exceptions.record` |
 | a permit, whose signed status cannot be converted | 0.1.0 | `permits` | its verifier and its schedule |
 | a stored rendering | 0.4.0 | `renderings` | `policy.stakater.generated.stored` |
-| Leases | 0.3.0 | `leases` | the elector |
+| Leases | 0.7.0 | `leases` | the elector |
 | a webhook configuration | 0.7.0 | `webhooks` | the registration of the webhooks |
 | generated roles; published settings | 0.6.0; 0.7.0 | `roles`; `settings` | the check before an upgrade |
 """

@@ -1,4 +1,4 @@
-"""Recognises the Leases of replicas that must not gain a shard."""
+"""Recognises the Leases of older replicas, with which a current one shares no shards."""
 
 from collections.abc import Mapping
 
@@ -7,13 +7,16 @@ from copyhold.apis.meta import GROUP
 PROTOCOL = f"{GROUP}/protocol"
 """An annotation on every Lease. Release 0.1.0 does not write it."""
 
-CURRENT_PROTOCOL = "3"
+CURRENT_PROTOCOL = "4"
 
-OUTDATED = "a replica of a release before 0.4.0 replaces generated passwords when it gains a shard: upgrade to 0.7.0 first"
-
-_OUTDATED_PROTOCOLS = (None, "2")
+UPGRADE_FIRST = "a replica of a release before 0.4.0 replaces generated passwords when it gains a shard: upgrade to 0.7.0 first"
 
 
 def is_outdated(annotations: Mapping[str, str]) -> bool:
-    """Whether the replica that wrote a Lease with these annotations must not gain a shard."""
-    return annotations.get(PROTOCOL) in _OUTDATED_PROTOCOLS
+    """Whether the writer of a Lease is of a release up to 0.7.0, which would misread today's statuses."""
+    return annotations.get(PROTOCOL) in (None, "2", "3")
+
+
+def replaces_passwords(annotations: Mapping[str, str]) -> bool:
+    """Whether the writer of a Lease is of a release before 0.4.0."""
+    return annotations.get(PROTOCOL) in (None, "2")

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.compatibility.recordings import ROOT
-from tests.support.api import eventually
+from tests.support.api import eventually, lasts
 from tests.support.process import Place, Replica
 
 pytestmark = pytest.mark.soak
@@ -44,19 +44,24 @@ def gains(*replicas: Replica) -> int:
 
 
 @pytest.mark.parametrize("release", LATER, indirect=True)
-def test_old_and_new_replicas_share_the_shards(place: Place, release: Path) -> None:
+def test_no_shard_moves_from_a_running_new_replica_to_an_old_one(place: Place, release: Path) -> None:
     old = started(place, release)
     place.settled(old)
 
     new = started(place)
-    place.settled(old, new)
+    eventually(lambda: new.lines("waiting until the replicas of an older release have stopped"))
+    assert (place.members(new), gains(new)) == (set(), 0)
     old.terminate()
     place.settled(new)
 
     rolled_back = started(place, release)
-    place.settled(new, rolled_back)
+    lasts(3, lambda: _assert_no_gain(rolled_back))
     new.terminate()
     place.settled(rolled_back)
+
+
+def _assert_no_gain(replica: Replica) -> None:
+    assert not gains(replica)
 
 
 @pytest.mark.parametrize("release", OUTDATED, indirect=True)

@@ -120,7 +120,7 @@ def policies(place: Place) -> dict[str, Manifest]:
 
 
 def test_an_old_and_a_new_replica_never_both_write_for_one_parent(place: Place, tenant: str, release: Path) -> None:
-    """A rolling upgrade under load, in which the new replica is paused for a while.
+    """A rolling upgrade under load.
 
     The old replica restores its own admission policies while it is responsible for them.
     """
@@ -139,20 +139,9 @@ def test_an_old_and_a_new_replica_never_both_write_for_one_parent(place: Place, 
             place.edit(parent, group(config_map(f"shared-{number}", {"text": text})))
 
     new = place.replica()
-    eventually(lambda: edit() or len(place.shards(new)) == 2, timeout=60)
+    new.ready()
     lasts(3, edit)
-    shards = place.shards(new)
-    new.pause()
-    lasts(8, edit)
-    assert place.shards(new) == shards
-    new.wake()
-    lasts(3, edit)
-    assert new.terminate() == 0  # a failed rollout: the old replica continues with what the new one has stored
-    edit()
-    place.settled(old, timeout=10)
-    place.ready(*parents)
-    first, new = new, place.replica()
-    eventually(lambda: edit() or len(place.shards(new)) == 2, timeout=60)
+    assert not place.shards(new)
     old.process.terminate()
     eventually(lambda: edit() or old.process.poll() is not None, timeout=60)
     edit()
@@ -160,6 +149,6 @@ def test_an_old_and_a_new_replica_never_both_write_for_one_parent(place: Place, 
     eventually(lambda: policies(place) == wanted)
     assert applied_for(old.proxy) & applied_for(new.proxy) == {manager_of(parent) for parent in parents}
     words = {word: shard(parent) for parent in parents for word in (parent["metadata"]["uid"], parent["metadata"]["name"])}
-    for replica, lease, sent in writers([old, first, new], words):
-        assert holder_at([old, first, new], lease, sent.at).startswith(replica.name), sent
+    for replica, lease, sent in writers([old, new], words):
+        assert holder_at([old, new], lease, sent.at).startswith(replica.name), sent
     place.remove(*parents)

@@ -364,13 +364,17 @@ def test_a_released_lease_reads_as_free():
     assert lease_of(manifest).holder == ""
 
 
-@pytest.mark.parametrize(("protocol", "outdated"), [(None, True), ("2", True), ("3", False), ("10", False)])
-def test_a_lease_with_a_lower_protocol_is_from_an_older_release(protocol, outdated):
+@pytest.mark.parametrize(
+    ("protocol", "outdated", "unsafe"),
+    [(None, True, True), ("2", True, True), ("3", True, False), ("4", False, False), ("10", False, False)],
+)
+def test_a_lease_with_a_lower_protocol_is_from_an_older_release(protocol, outdated, unsafe):
     """Release 0.1.0 writes no annotations."""
     metadata = {"name": "copyhold-member-a", "resourceVersion": "7", "uid": "u"}
     if protocol:
         metadata["annotations"] = {"copyhold.dev/protocol": protocol}
-    assert lease_of({"metadata": metadata}).outdated is outdated
+    lease = lease_of({"metadata": metadata})
+    assert (lease.outdated, lease.replaces_passwords) == (outdated, unsafe)
 
 
 async def test_an_unavailable_discovery_is_waited_for():

@@ -1,4 +1,4 @@
-"""A new replica beside replicas of an older release, which generate a chart's passwords again when they gain a shard."""
+"""A new replica beside replicas of an older release, which must not get a shard from it."""
 
 from random import Random
 
@@ -95,7 +95,7 @@ def test_a_new_replica_writes_no_lease_until_the_last_old_one_has_stopped(replic
     upgrade = Upgrade(replicas=replicas)
     while upgrade.old:
         assert not upgrade.run_new()
-        assert awaited_members(upgrade.new, upgrade.now) == upgrade.old
+        assert sorted(lease.holder for lease in awaited_members(upgrade.new, upgrade.now)) == upgrade.old
         upgrade.stop_old()
     upgrade.settle()
     assert set(upgrade.holders()) == upgrade.members() == {upgrade.new.me}
