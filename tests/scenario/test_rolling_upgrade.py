@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from tests.compatibility.recordings import ROOT
-from tests.support.api import eventually, lasts
-from tests.support.process import Place, Replica
+from tests.support.api import eventually
+from tests.support.process import Place, Replica, lasts
 
 pytestmark = pytest.mark.soak
 
