@@ -47,7 +47,7 @@ class Rollouts:
             live = self.stage.read(self.parent)
             rollout: Manifest = live["status"]["rollout"]
             assert live["status"]["observedGeneration"] == live["metadata"]["generation"]
-            assert fields.items() <= rollout.items(), rollout
+            assert fields.items() <= (rollout | rollout["internal"]).items(), rollout
             return rollout
 
         return eventually(reached)
