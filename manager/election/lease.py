@@ -339,7 +339,7 @@ class LeaseElector:
             if any(lease.replaces_passwords for lease in awaited):
                 log.error("this replica does not join the others", replicas=replicas, message=UPGRADE_FIRST)
             else:
-                log.info("waiting until the replicas of an older release have stopped", replicas=replicas)
+                log.info("waiting until the outdated replicas have stopped", replicas=replicas)
         self._awaited = replicas
 
     async def _run_protocol(self, cluster: Cluster, resource: Resource) -> None:

@@ -49,7 +49,7 @@ def test_no_shard_moves_from_a_running_new_replica_to_an_old_one(place: Place, r
     place.settled(old)
 
     new = started(place)
-    eventually(lambda: new.lines("waiting until the replicas of an older release have stopped"))
+    eventually(lambda: new.lines("waiting until the outdated replicas have stopped"))
     assert (place.members(new), gains(new)) == (set(), 0)
     old.terminate()
     place.settled(new)
