@@ -7,6 +7,7 @@ target runs each of them: see `tiers.py`.
 import gc
 import os
 import sys
+import threading
 from collections.abc import Callable, Generator, Iterator
 from pathlib import Path
 
@@ -94,6 +95,13 @@ def pytest_runtest_protocol() -> Generator[None, object, object]:
     """Start each test with the same logging setup. Which test ran before it on a worker differs from run to run."""
     with isolated():
         return (yield)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _no_controller_is_left() -> Iterator[None]:
+    """A controller that outlives its test file slows down all later tests of the worker, and logs into them."""
+    yield
+    assert [thread.name for thread in threading.enumerate() if thread.name.startswith("manager ")] == []
 
 
 @pytest.fixture(scope="session", params=["embedded", REAL])

@@ -1,7 +1,7 @@
 """The controller: watch events fill a queue, and workers pass each queued parent to the reconciler of its kind."""
 
 import asyncio
-import random
+from copyhold.manager.common.jitter import jitter
 from collections import Counter
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from dataclasses import field
@@ -417,7 +417,7 @@ class Controller:
 
         intent = self.cache.outline(state.parent)
         if whole and intent is not None and intent.resync > 0:
-            self.queue.later(uid, None, intent.resync * (1 + random.random() / 10))  # noqa: S311 - jitter
+            self.queue.later(uid, None, intent.resync * (1 + jitter() / 10))
 
     def _has_unwatched_access(self, state: ParentState) -> bool:
         has_access = any(grants_access(tally.key) for tally in state.records.counts)

@@ -5,7 +5,7 @@ is Unavailable, whatever its status code: it may be a proxy's error page, which 
 """
 
 import asyncio
-import random
+from copyhold.manager.common.jitter import jitter
 import re
 import time
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
@@ -238,7 +238,7 @@ class ApiCluster:
         Raises Expired when `since` is too old (410 as status or as event), Unavailable when the stream is cut or silent.
         """
         send = partial(self._watch, resource, namespace, _selectors(labels, fields), metadata=metadata)
-        seconds = int(WATCH_SECONDS * (1 + random.random() / 3))  # noqa: S311 - the jitter only spreads load
+        seconds = int(WATCH_SECONDS * (1 + jitter() / 3))
         with suppress(NoHeaders):
             async with aclosing(send(since, seconds, min(HEADER_SECONDS, self._timeout), accepted)) as events:
                 async for event in events:

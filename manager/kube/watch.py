@@ -13,7 +13,7 @@ namespace and last known uid and resourceVersion.
 """
 
 import asyncio
-import random
+from copyhold.manager.common.jitter import jitter
 import time
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
 from contextlib import aclosing, suppress
@@ -112,7 +112,7 @@ async def follow(
     on_confirmed: Callable[[bool], None] | None = None,
     clock: Callable[[], float] = time.monotonic,
     sleep: Callable[[float], Awaitable[None]] = asyncio.sleep,
-    jitter: Callable[[], float] = random.random,
+    jitter: Callable[[], float] = jitter,
 ) -> NoReturn:
     """List and watch a collection until cancelled. An empty `namespace` means all namespaces.
 

@@ -262,6 +262,8 @@ class Stage:
             with suppress(AssertionError):
                 eventually(lambda: all(map(self._is_finished, held)), timeout=0.5)
         self.stack.close()
+        for manager in self.managers:  # a test may have started one itself
+            manager.stop()
         for each in held:
             self._let_go(each)
         for each in self.made:

@@ -6,7 +6,7 @@ that a crash could undo.
 
 import asyncio
 import gzip
-import random
+from copyhold.manager.common.jitter import jitter
 import re
 import ssl
 from collections.abc import Callable
@@ -224,7 +224,7 @@ class HttpServer(web.Server):
 
     async def _send_events(self, response: web.StreamResponse, watch: Watch, fault: Fault, wake: asyncio.Event) -> None:
         loop = asyncio.get_running_loop()
-        end = loop.time() + (watch.seconds or WATCH_SECONDS * (1 + random.random()))  # noqa: S311 - spreads load
+        end = loop.time() + (watch.seconds or WATCH_SECONDS * (1 + jitter()))
         bookmark = loop.time() + BOOKMARK_SECONDS
         while loop.time() < end:
             wake.clear()

@@ -4,7 +4,7 @@ The order is the real server's: decode, default, managedFields, namespace check,
 Sources: https://kubernetes.io/docs/reference/using-api/api-concepts/ and the registry of k8s.io/apiserver.
 """
 
-import random
+import secrets
 from collections.abc import Callable
 from dataclasses import replace
 from datetime import datetime
@@ -126,7 +126,7 @@ class Verbs:
         names = {} if known is None else known
         key = f"{target.key.resource}/{target.namespace}/{prefix}"
         while True:
-            made = prefix[:58] + "".join(random.choices(SUFFIX, k=5))  # noqa: S311 - the name is not a secret
+            made = prefix[:58] + "".join(secrets.choice(SUFFIX) for _ in range(5))
             name = names.pop(key, made)
             if self.store.get(target.named(name).key) is None:
                 names[key] = name

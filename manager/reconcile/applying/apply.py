@@ -1,7 +1,7 @@
 """The steps that all reconcilers share: plan, record, apply, retry, and finalize."""
 
 import asyncio
-import random
+from copyhold.manager.common.jitter import jitter
 import sys
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
@@ -273,7 +273,7 @@ def _options(ctx: ReconcileContext, state: ParentState, hooks: ApplyHooks) -> Ex
 
 def retry_delay(problem: Problem, attempt: int) -> float | None:
     """The back-off in seconds, with jitter. None if only an edit can fix the problem."""
-    return backoff(problem, attempt, random.random())  # noqa: S311 - jitter needs no secure randomness
+    return backoff(problem, attempt, jitter())
 
 
 def retry(state: ParentState, unit: str, problems: Iterable[Problem]) -> Result:
