@@ -9,6 +9,7 @@ from copyhold.apis.kind import NATIVE
 from copyhold.apis.meta import Model
 from copyhold.apis.problems import Invalid
 from copyhold.apis.reasons import Reason
+from copyhold.apis.suggest import did_you_mean
 from copyhold.policy.defaults import IMPERSONATION, MAX_TENANT_TARGETS, TEMPLATE_STEPS
 from copyhold.policy.platforms import PRESETS, UNSET
 from copyhold.policy.settings import ControllerSettings
@@ -22,8 +23,15 @@ class _Values(Model):
 
     @model_validator(mode="before")
     @classmethod
-    def _without_nulls(cls, given: Any) -> Any:
-        return {key: value for key, value in given.items() if value is not None} if isinstance(given, dict) else given
+    def _checked(cls, given: Any) -> Any:
+        """Drop the nulls, and refuse a misspelt key, which would give a plan with the default."""
+        if not isinstance(given, dict):
+            return given
+        omitted = {field.alias or name for name, field in cls.model_fields.items()} - given.keys()
+        for key in given.keys() - {field.alias for field in cls.model_fields.values()}:
+            if hint := did_you_mean(str(key), omitted):
+                raise ValueError(f"the chart has no value `{key}`: {hint}")
+        return {key: value for key, value in given.items() if value is not None}
 
 
 class _Account(_Values):
@@ -113,5 +121,6 @@ def chart_values(file: str, document: Any) -> ChartValues:
         return ChartValues.model_validate(document or {})
     except ValidationError as error:
         first = error.errors()[0]
-        fault = "Input should be a map" if first["type"] == "model_type" else first["msg"]
-        raise Invalid(Reason.INVALID, f"{file}: {'.'.join(map(str, first['loc']))} is not valid: {fault}") from error
+        fault = "Input should be a map" if first["type"] == "model_type" else first["msg"].removeprefix("Value error, ")
+        where = f"{'.'.join(map(str, first['loc']))} is not valid: " if first["loc"] else ""
+        raise Invalid(Reason.INVALID, f"{file}: {where}{fault}") from error

@@ -85,7 +85,8 @@ def _read_values(path: str) -> ValuesFile:
     from copyhold.policy.chart_values import chart_values
 
     try:
-        return ValuesFile(path, chart_values(name_of(path), parse_one(name_of(path), read_text(path))))
+        text = read_text(path).removeprefix("USER-SUPPLIED VALUES:")  # the first line of `helm get values`
+        return ValuesFile(path, chart_values(name_of(path), parse_one(name_of(path), text)))
     except Invalid as problem:
         raise Misused(f"--values: {plain(str(problem))}") from problem
 

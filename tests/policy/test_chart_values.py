@@ -1,5 +1,6 @@
 """The settings that a file of chart values results in."""
 
+from functools import reduce
 from pathlib import Path
 
 import pytest
@@ -24,6 +25,20 @@ def test_the_defaults_are_those_of_the_chart():
     given = yaml.safe_load(VALUES.read_text())
     assert {field.alias for field in ChartValues.model_fields.values()} <= given.keys()
     assert chart_values("values.yaml", given).model_dump() == ChartValues().model_dump()
+
+
+def keys_of(schema, path=()):
+    for key, inner in schema.get("properties", {}).items():
+        yield (*path, key)
+        yield from keys_of(inner, (*path, key))
+
+
+def test_no_value_of_the_chart_counts_as_misspelt():
+    paths = list(keys_of(yaml.safe_load(VALUES.with_suffix(".schema.json").read_text())))
+    assert len(paths) > 100
+    for path in paths:
+        given = reduce(lambda value, key: {key: value}, reversed(path), None)
+        assert chart_values("values.yaml", given).model_dump() == ChartValues().model_dump()
 
 
 def test_the_values_decide_each_published_setting():
@@ -62,6 +77,8 @@ def test_a_value_decides_its_setting(text, setting, value):
         ("[a]", "is not a file of chart values"),
         ("{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease}", "is not a file of chart values"),
         ("defaultServiceAccount: {existing: x}", "defaultServiceAccount.existing is not valid"),
+        ("defaultServiceAcount: {}", "the chart has no value `defaultServiceAcount`: did you mean `defaultServiceAccount`"),
+        ("watch: {secret: false}", "watch is not valid: the chart has no value `secret`: did you mean `secrets`"),
         ("templates: x", "templates is not valid: Input should be a map$"),
         ("platform: x", "platform is not valid: Input should be .*'gke'"),
     ],
