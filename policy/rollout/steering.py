@@ -13,7 +13,7 @@ from copyhold.policy.kube.conditions import ready_of
 from copyhold.policy.plan.messages.failures import counted, some
 from copyhold.policy.rollout.progress import Phase, Progress, Requests, WaitingFor
 
-_NOT_BLOCKING = (Reason.FAILED, Reason.UNHEALTHY, Reason.ROLLOUT_HALTED)
+_NOT_BLOCKING = (Reason.FAILED, Reason.UNHEALTHY, Reason.PRUNE_BLOCKED, Reason.ROLLOUT_HALTED)
 _UNOBSERVED = "the controller has not observed the latest change: check that it runs, and run this command again"
 _RETRY_AFTER_EDIT = "if you have just edited a source, run this command again"
 

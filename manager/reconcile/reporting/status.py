@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import field, replace
+from itertools import chain
 from typing import Any
 
 from copyhold.apis.advice import plain_text
@@ -45,6 +46,7 @@ from copyhold.policy.plan.messages.failures import (
     unit_causes,
 )
 from copyhold.policy.plan.messages.failures import line as line
+from copyhold.policy.plan.messages.parts import NEED_CONFIRMATION
 from copyhold.policy.plan.ownership.takeovers import describe_notes
 from copyhold.policy.record_index import RecordIndex, indexed
 from copyhold.policy.removal.budget import Pruned
@@ -318,7 +320,8 @@ def _ready(status_input: StatusInput) -> tuple[str, Reason, str]:
     unhealthy = _unhealthy_messages(status_input)
     if texts or unhealthy:
         steps = user_step(status_input.rollout, status_input.parent) if status_input.rollout else []
-        return "False", Reason.FAILED if texts else Reason.UNHEALTHY, "; ".join(texts + unhealthy + steps)
+        reason = _failure_reason(status_input) if texts else Reason.UNHEALTHY
+        return "False", reason, "; ".join(texts + unhealthy + steps)
     if any(indexed(status_input.records).with_reason(Reason.CONFIRMATION_PENDING)):
         return "False", Reason.PRUNE_BLOCKED, "a deletion needs a confirmation"
     if is_waiting(status_input):
@@ -330,6 +333,13 @@ def _ready(status_input: StatusInput) -> tuple[str, Reason, str]:
         done += f"; {skipped} skipped by policy.condition"
     hints = status_input.hints + status_input.rollout_hints
     return "True", Reason.SUCCEEDED, f"{done}; {listing(hints)}" if hints else done
+
+
+def _failure_reason(status_input: StatusInput) -> Reason:
+    """PruneBlocked if a confirmation is all that is missing, and otherwise Failed."""
+    other_failures = (record for record in chain(*failed_records(status_input)) if record.reason not in NEED_CONFIRMATION)
+    has_failed = status_input.problems or any(other_failures) or any(unhealthy_records(status_input))
+    return Reason.FAILED if has_failed else Reason.PRUNE_BLOCKED
 
 
 def kept_outside(status_input: StatusInput) -> list[Record]:
@@ -407,7 +417,7 @@ def _halted_message(status_input: StatusInput, rollout: Progress) -> str:
 def _still_fails(status_input: StatusInput) -> bool:
     """Whether this generation has failed and a target still fails. Ready then stays False during the retry."""
     status = status_input.parent.status
-    failures = Reason.FAILED, Reason.UNHEALTHY
+    failures = Reason.FAILED, Reason.UNHEALTHY, Reason.PRUNE_BLOCKED
     is_reported = any(entry["type"] == "Ready" and entry.get("reason") in failures for entry in status.get("conditions") or ())
     still_failing = (record.reason != Reason.PROGRESSING for record in indexed(status_input.records).failed.values())
     return is_reported and status.get("observedGeneration") == status_input.parent.generation and any(still_failing)

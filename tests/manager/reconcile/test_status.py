@@ -431,3 +431,11 @@ AFTER_EDIT = report(standing(well(), TAKEN, tolerated=frozenset({TAKEN.key})))
 )
 def test_dependents_go_on_if_only_some_units_fail(others: list[Record], facts: dict[str, Any], status: str | None) -> None:
     assert told(standing(well(), *others, **facts)).get("ItemsNotReady", [None])[0] == status
+
+
+@pytest.mark.parametrize("check", [Reason.PRUNE_BLOCKED, Reason.CONFIRMATION_PENDING, Reason.RECREATE_BLOCKED])
+def test_ready_has_one_reason_while_only_a_confirmation_is_missing(check):
+    waiting = ill("waiting", check, "needs a confirmation")
+    assert told(standing(waiting))["Ready"] == ("False", "PruneBlocked")
+    assert told(standing(waiting, ill()))["Ready"] == ("False", "Failed")
+    assert told(standing(waiting, before=report(standing(waiting)), working=True))["Ready"] == ("False", "PruneBlocked")
