@@ -1,7 +1,6 @@
 """The controller: watch events fill a queue, and workers pass each queued parent to the reconciler of its kind."""
 
 import asyncio
-from copyhold.manager.common.jitter import jitter
 from collections import Counter
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from dataclasses import field
@@ -16,6 +15,7 @@ from copyhold.apis.kind import Kind, Parent
 from copyhold.apis.meta import older
 from copyhold.apis.problems import Gone, Problem, Stale, Unavailable
 from copyhold.apis.values import value_class
+from copyhold.manager.common.jitter import jitter
 from copyhold.manager.common.plan_memory import PlanMemory
 from copyhold.manager.common.progress import Progress, ended
 from copyhold.manager.common.source_budget import SourceBudget

@@ -5,7 +5,6 @@ is Unavailable, whatever its status code: it may be a proxy's error page, which 
 """
 
 import asyncio
-from copyhold.manager.common.jitter import jitter
 import re
 import time
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
@@ -21,6 +20,7 @@ import orjson
 from copyhold.apis.meta import PARENT_EXTRA, RESTRICTED, Manifest
 from copyhold.apis.problems import AlreadyExists, Blocked, Expired, Gone, Invalid, Problem, Unavailable
 from copyhold.apis.reasons import Reason
+from copyhold.manager.common.jitter import jitter
 from copyhold.manager.common.plan_memory import check_limit, keep
 from copyhold.manager.common.source_budget import READING
 from copyhold.manager.kube import retries

@@ -13,7 +13,6 @@ namespace and last known uid and resourceVersion.
 """
 
 import asyncio
-from copyhold.manager.common.jitter import jitter
 import time
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
 from contextlib import aclosing, suppress
@@ -23,6 +22,7 @@ from typing import Any, NoReturn
 
 from copyhold.apis.problems import Expired, Forbidden, Gone, Problem, Unavailable
 from copyhold.apis.values import value_class
+from copyhold.manager.common.jitter import jitter
 from copyhold.manager.kube.interfaces import Cluster, Event, Listing, Pager, Resource
 from copyhold.manager.kube.watch_view import Handler, View
 from copyhold.manager.transport.connections import Interrupted

@@ -46,7 +46,7 @@ def kept_departures(
     return found
 
 
-def closed_namespaces(parent: Parent, served: Container[str]) -> set[str]:
+def skipped_named_namespaces(parent: Parent, served: Container[str]) -> set[str]:
     """The `kube-*` namespaces that a parent names and skips. Raises Invalid.
 
     A namespace with targets is never skipped, because that would prune them.
@@ -57,7 +57,7 @@ def closed_namespaces(parent: Parent, served: Container[str]) -> set[str]:
     return {name for name in named if name.startswith(SYSTEM_PREFIX) and name not in served}
 
 
-def closed_system_namespaces(intent: Intent, world: Tenancy, reserved: frozenset[str]) -> list[str]:
+def skipped_selected_namespaces(intent: Intent, world: Tenancy, reserved: frozenset[str]) -> list[str]:
     """The `kube-*` namespaces that the next edit adds to a cluster-scoped instance."""
     selector = intent.scope.namespaces
     if selector is None or not selector.is_positive or intent.adds_system_namespaces:

@@ -138,10 +138,13 @@ class AccessRule:
             cause = Reason.ORPHAN_UNMATCHED
         if not decision.item.known and cause not in _WAITS:
             cause = Reason.UNRESOLVED
-        if cause in _WAITS and (cause != Reason.PRUNE_BLOCKED or (self.has_left(record) and self._groups.may_have(record))):
-            can_end = cause == Reason.PRUNE_BLOCKED and bool(record.people or not owned_by_client)
-            leavers = frozenset(person for person in withdrawn if can_end and not self._groups.may_name(person.name))
-            return Verdict(leavers, Revocation(withdrawn - leavers, cause, _WAITS[cause]) if withdrawn - leavers else None)
+        if cause == Reason.PRUNE_BLOCKED:
+            if self._groups.is_deselected(record, self.has_left):
+                can_end = bool(record.people or not owned_by_client)
+                leavers = frozenset(person for person in withdrawn if can_end and not self._groups.may_name(person.name))
+                return Verdict(leavers, Revocation(withdrawn - leavers, cause, _WAITS[cause]) if withdrawn - leavers else None)
+        elif cause in _WAITS:
+            return Verdict(waiting=Revocation(withdrawn, cause, _WAITS[cause]))
         if decision.item.desired is None and (why := self.why_reserved(record)):
             remedy = "confirm the removal with the digest in the condition PruneBlocked"
             return Verdict(waiting=Revocation(withdrawn, Reason.CONFIRMATION_PENDING, f"{why}: {remedy}"))

@@ -223,5 +223,5 @@ def within_budget(
     confirmed = parent.annotations.get(CONFIRM_PRUNE, "")
     expired = parent.status.get("expiredConfirmation", "")
     check = partial(limit, recent=recent, confirmed=confirmed, expired=expired, command=confirm_command(parent))
-    groups = SpecGroups(parent)
-    return check(plan, records, now=now.timestamp(), is_deselected=lambda record: has_left(record) and groups.may_have(record))
+    is_deselected = partial(SpecGroups(parent).is_deselected, has_left=has_left)
+    return check(plan, records, now=now.timestamp(), is_deselected=is_deselected)

@@ -42,9 +42,9 @@ class SpecGroups:
         """A function that tests whether the name of a user or a group may still be in the spec."""
         return cache(lambda name: not self.all or any(may_name_subject(group, name) for group in self.all))
 
-    def may_have(self, record: Record) -> bool:
-        """Whether a target that has left the scope has only lost its namespace, as after a mistake in a selector.
+    def is_deselected(self, record: Record, has_left: Callable[[Record], bool]) -> bool:
+        """Whether a target has only lost its namespace or Tenant, as after a mistake in a selector.
 
         A target whose group is removed has left the manifest, even if no other group selects its namespace.
         """
-        return not self.all or bool(self.of(record))
+        return has_left(record) and (not self.all or bool(self.of(record)))

@@ -167,8 +167,10 @@ def with_rebuilt_entry(found: Manifest, holder: str, former: str, manifest: Mani
             kept.append(entry | {"fieldsV1": others})
     kept = with_owned(kept, unknown_entry(version), unknown)
     # All parents share MANAGED. Otherwise, the release of another one could remove it before this one has applied.
-    marks = field_set(path for path in keys if path[-1] == f"f:{MANAGED}" or all(below(entry, path) is None for entry in kept))
-    return with_owned(kept, own_entry(holder, version), union(inherited, marks))
+    inherited_keys = field_set(
+        path for path in keys if path[-1] == f"f:{MANAGED}" or all(below(entry, path) is None for entry in kept)
+    )
+    return with_owned(kept, own_entry(holder, version), union(inherited, inherited_keys))
 
 
 def minus(fields: Manifest, manifest: Any, *, created: bool) -> Manifest:

@@ -97,7 +97,7 @@ def _cluster_instance(stored: _Stored) -> Iterator[Manifest]:
     yield from _v1_instance(stored)
     selector = stored.spec.get("selector") or {}
     operators = {each.get("operator") for each in selector.get("matchExpressions") or ()}
-    requires_label = selector.get("matchLabels") or operators & {"In", "Exists"}
+    requires_label = selector.get("matchLabels") or operators & {"In", "Exists"}  # a `Selector` would refuse an invalid spec
     if requires_label and stored.is_unedited and not stored.status.get("addsSystemNamespaces"):
         yield stored.entry(OldBehaviour.SKIPS_SELECTED_SYSTEM_NAMESPACES)
 

@@ -6,7 +6,6 @@ that a crash could undo.
 
 import asyncio
 import gzip
-from copyhold.manager.common.jitter import jitter
 import re
 import ssl
 from collections.abc import Callable
@@ -18,6 +17,7 @@ from urllib.parse import unquote
 from aiohttp import web
 
 from copyhold.manager.apimachinery.meta.status import StatusError, internal
+from copyhold.manager.common.jitter import jitter
 from copyhold.manager.embedded.apiserver.body import LIMIT
 from copyhold.manager.embedded.apiserver.server import Answer, ApiServer, failure
 from copyhold.manager.embedded.apiserver.watching import Watch

@@ -1,7 +1,6 @@
 """The steps that all reconcilers share: plan, record, apply, retry, and finalize."""
 
 import asyncio
-from copyhold.manager.common.jitter import jitter
 import sys
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
@@ -17,6 +16,7 @@ from copyhold.apis.problems import Conflict, Forbidden, Gone, Problem, Stale, Un
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
 from copyhold.apis.values import value_class
+from copyhold.manager.common.jitter import jitter
 from copyhold.manager.common.logs import logger
 from copyhold.manager.common.pacing import paced
 from copyhold.manager.kube.interfaces import WRITE_TIMEOUT, Cluster

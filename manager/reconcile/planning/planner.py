@@ -40,7 +40,7 @@ from copyhold.policy.plan.groups import CurrentGroups
 from copyhold.policy.plan.messages.bindings import literal_roles
 from copyhold.policy.plan.messages.denials import rbac_argument
 from copyhold.policy.plan.messages.hints import Finding, ScopeHints, scope_hints
-from copyhold.policy.plan.old_scope import closed_namespaces, kept_departures
+from copyhold.policy.plan.old_scope import kept_departures, skipped_named_namespaces
 from copyhold.policy.plan.order import Plan, in_apply_order
 from copyhold.policy.plan.ownership.restore import await_restore, is_restored, origin_title
 from copyhold.policy.plan.producers.departure import departures
@@ -118,7 +118,7 @@ async def plan_units(
     actor = Actor(account(intent, parent.namespace, plan_ctx.accounts), parent.uid)
     owner = await _owner(plan_ctx, parent, intent, actor.identity)
     selection, units, frozen = await _select(plan_ctx, parent, intent, request.units)
-    if closed := closed_namespaces(parent, records.units):
+    if closed := skipped_named_namespaces(parent, records.units):
         units = [unit for unit in units if unit.namespace not in closed]
 
     async def rendered() -> tuple[Inputs, Rendering]:

@@ -19,7 +19,7 @@ from copyhold.policy.kube.timestamps import format_time
 from copyhold.policy.plan.messages.failures import some
 from copyhold.policy.plan.messages.hints import health_hints, missing_source_hints, source_hints
 from copyhold.policy.plan.messages.watches import PolledSource, describe_sources, describe_targets
-from copyhold.policy.plan.old_scope import closed_namespaces, closed_system_namespaces
+from copyhold.policy.plan.old_scope import skipped_named_namespaces, skipped_selected_namespaces
 from copyhold.policy.rbac.prune_roles import describe_wait
 from copyhold.policy.rbac.watch_roles import SECRETS
 from copyhold.policy.removal.access import describe_revocations
@@ -91,13 +91,13 @@ def _warnings(ctx: ReconcileContext, state: ParentState) -> tuple[tuple[Reason, 
         found.append((Reason.SOURCE_MISSING, listing(missing)))
     plan_ctx = ctx.scheduler.plan_context(state.parent)
     with suppress(Invalid):  # Ready reports it, and only an edit corrects it
-        if closed := closed_namespaces(state.parent, state.records.units):
+        if closed := skipped_named_namespaces(state.parent, state.records.units):
             message = (
                 f"as before the upgrade, nothing is applied to {', '.join(sorted(closed))}: the next edit of spec applies it"
             )
             found.append((Reason.CLOSED_SINCE_UPGRADE, f"{message}, unless you add these names to namespaceNames.exclude"))
         instance = state.parent.intent() if state.parent.template else None
-        if instance and (later := closed_system_namespaces(instance, plan_ctx.tenancy, plan_ctx.reserved)):
+        if instance and (later := skipped_selected_namespaces(instance, plan_ctx.tenancy, plan_ctx.reserved)):
             message = f"as before the upgrade, nothing is applied to {some(later)}: the next edit of spec applies it"
             found.append((Reason.CLOSED_SINCE_UPGRADE, f"{message}, unless spec.selector excludes these namespaces"))
     if exposed := exposure(state.parent, plan_ctx.tenancy.owner, plan_ctx.accounts):

@@ -7,7 +7,7 @@ import pytest
 from copyhold.apis.kind import Parent
 from copyhold.apis.optional_kinds import LEGACY_GROUP_INSTANCE, V1_CLUSTER_INSTANCE
 from copyhold.policy.findings.exclusions import group_exclusions
-from copyhold.policy.plan.old_scope import closed_system_namespaces
+from copyhold.policy.plan.old_scope import skipped_selected_namespaces
 from copyhold.policy.tenancy import select, serves, tenancy
 from copyhold.policy.upgrade.migrate import migrate
 
@@ -51,7 +51,7 @@ def test_the_selector_and_the_status_decide(kind: Any, selector: Any, status: An
     intent = Parent(kind, migrate(kind.group, manifest)).intent()
     units = select(intent, WORLD, reserved=RESERVED).units
     assert [name for name, unit in units.items() if serves(intent.groups[0], unit, WORLD)] == served.split()
-    assert closed_system_namespaces(intent, WORLD, RESERVED) == closed.split()
+    assert skipped_selected_namespaces(intent, WORLD, RESERVED) == closed.split()
 
     causes = [cause for _, cause in group_exclusions(intent, WORLD, "kube-logging")]
     assert bool(causes) == ("kube-logging" not in served)
