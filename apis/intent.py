@@ -246,7 +246,7 @@ class Group:
 
 
 class GroupRef(NamedTuple):
-    """Refers to one group of a parent. `policy.plan.groups` builds it."""
+    """Refers to one group of a parent. `policy.render.groups` builds it."""
 
     path: str  # in the current spec, such as "spec.resources[0]"
     id: str = ""  # independent of the group's position and policy, so that a record can store it
@@ -332,7 +332,7 @@ class Intent:
     depends_on: tuple[str, ...] = ()
     resync: float = 600.0  # seconds; 0 disables the resync
     cordoned: bool = False
-    gate: Gate | None = None  # targets are wanted only while the gate is open (`policy.plan.gate`)
+    gate: Gate | None = None  # targets are wanted only while the gate is open (`policy.render.permit_gate`)
     family: Family = Family.NATIVE
     rollout: Rollout | None = None
     # A cluster-scoped instance cannot name namespaces. These say which `kube-*` namespaces of its scope it serves.

@@ -69,7 +69,7 @@ class Record:
     baseline: str = ""  # during a rollout: `payload` before its start (`policy.rollout.baseline`)
     item: str = ""  # the item of `forEach` that it was rendered for (`apis.parts`)
     item_digest: str = ""  # `ItemDigest`, if the item belongs to the unit
-    sharers: str = ""  # the units and items that share a role, a binding or a Secret (`policy.plan.producers.recorded`)
+    sharers: str = ""  # the units and items that share a role, a binding or a Secret (`policy.render.producers.recorded`)
     scope: str = ""  # the `spec.scope` to which `unit` refers; only for a role, a binding or a Secret
     templated: bool = False  # a CRD that an instance may delete, because it is known not to come from a `crds/` folder
     selected: bool = False  # its name comes from a source selector or an item, so a tenant may have chosen it

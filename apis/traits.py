@@ -1,8 +1,28 @@
 """How the kinds of parents differ. Shared code asks for one of these traits, and never for the kind."""
 
 from dataclasses import dataclass, replace
+from enum import StrEnum, auto
+from functools import cache
+from importlib import import_module
+from typing import Any
 
 from copyhold.apis.instance_keys import INSTANCE_UID
+
+
+class Variant(StrEnum):
+    """The parents that have the same hooks."""
+
+    RESOURCE = auto()
+    SUCCESSOR = auto()  # a resource that takes over from a replication of Capsule
+    PERMIT = auto()
+    LIBRARY_OWNER = auto()
+    INSTANCE = auto()
+
+
+@cache
+def wired(point: str, variant: Variant) -> Any:
+    """The hooks that `copyhold/_wiring.py` supplies. It is imported here, so that no program can forget to do that."""
+    return getattr(import_module("copyhold._wiring"), point)(variant)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -18,17 +38,13 @@ class Traits:
     hands_over: bool = True  # it keeps an unwanted target for another parent that renders it
     finalizes_targets: bool = False  # its targets have its finalizer; an annotation keeps one, and no other finalizer is awaited
     uid_label: str = ""  # a label with its UID, on the targets that another controller has applied for it
-    plan_hooks: str = "copyhold.policy.plan.hooks:PlanHooks"  # the class with its own rules
-    target_hooks: str = "copyhold.manager.reconcile.target_hooks:TargetHooks"  # the class with its own reads and writes
-    exception_hooks: str = "copyhold.policy.permits.exceptions.parent:ParentSide"  # the class with its part in an exception
+    variant: Variant = Variant.RESOURCE  # selects its hooks
 
     @property
     def is_resource(self) -> bool:
         """Whether it is a TenantResource or a GlobalTenantResource."""
         return self.has_groups and self.in_controller
 
-
-_NO_EXCEPTIONS = "copyhold.policy.plan.exception_hooks:ExceptionHooks"
 
 RESOURCE = Traits()
 PERMIT = Traits(
@@ -37,20 +53,10 @@ PERMIT = Traits(
     has_groups=False,
     all_or_nothing=True,
     hands_over=False,
-    plan_hooks="copyhold.policy.permits.plan_hooks:PermitHooks",
-    target_hooks="copyhold.manager.permits.targets.target_hooks:PermitTargets",
-    exception_hooks="copyhold.policy.permits.exceptions.permit:PermitSide",
+    variant=Variant.PERMIT,
 )
-LIBRARY_OWNER = Traits(
-    in_controller=False, hands_over=False, plan_hooks="copyhold.policy.library_hooks:LibraryHooks", exception_hooks=_NO_EXCEPTIONS
-)
-V1_INSTANCE = Traits(
-    native_status=False,
-    has_groups=False,
-    plan_hooks="copyhold.policy.stakater.plan_hooks:InstanceHooks",
-    target_hooks="copyhold.manager.stakater.target_hooks:InstanceTargets",
-    exception_hooks=_NO_EXCEPTIONS,
-)
+LIBRARY_OWNER = Traits(in_controller=False, hands_over=False, variant=Variant.LIBRARY_OWNER)
+V1_INSTANCE = Traits(native_status=False, has_groups=False, variant=Variant.INSTANCE)
 V2_INSTANCE = replace(V1_INSTANCE, all_or_nothing=True, finalizes_targets=True, uid_label=INSTANCE_UID)
 
 

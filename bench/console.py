@@ -14,7 +14,7 @@ from copyhold.apis.copyhold.globaltenantresource import KIND
 from copyhold.apis.kind import Parent
 from copyhold.manager.client.web.server import serving
 from copyhold.manager.client.web.viewer import Viewer
-from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.manager.reconcile.state.inventory import Inventory
 from tests.support.console import root_of
 from tests.support.controller import endpoint
 

@@ -16,7 +16,7 @@ from bench.versions import Version
 from copyhold.apis.intent import Identity
 from copyhold.apis.meta import RESTART, RESTART_MANAGER, Key, Manifest
 from copyhold.manager.kube.interfaces import Actor
-from copyhold.manager.reconcile.applying.restarts import WORKLOADS
+from copyhold.manager.reconcile.write.restarts import WORKLOADS
 from copyhold.policy.restart.workloads import RESTARTER, SELECTOR, restart_patch
 from tests.support.controller_rbac import NAMESPACE
 

@@ -6,13 +6,13 @@ from copyhold.apis.meta import SUCCEEDS
 from copyhold.apis.problems import Gone, Invalid
 from copyhold.apis.reasons import Reason
 from copyhold.manager.kube.interfaces import ClusterReader, Resource
-from copyhold.manager.reconcile.target_hooks import TargetHooks
+from copyhold.manager.reconcile.plan.hooks import ReadHooks
 from copyhold.policy.capsule.replications import listed_targets, manager_prefix
 from copyhold.policy.ssa.predecessor import Predecessor
 
 
-class HandOverTargets(TargetHooks):
-    """The steps of a TenantResource or GlobalTenantResource with that annotation."""
+class HandOverReads(ReadHooks):
+    """The reads of a TenantResource or GlobalTenantResource with that annotation."""
 
     async def read_predecessor(self, reader: ClusterReader, parent: Parent) -> Predecessor:
         """Read the replication, whose status lists its targets."""

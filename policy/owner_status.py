@@ -14,8 +14,8 @@ from typing import Any
 
 from copyhold.apis.meta import Manifest, Ref
 from copyhold.apis.record import Record
-from copyhold.policy.inventory.items import status_items
-from copyhold.policy.inventory.values import REASONS
+from copyhold.policy.state.items import status_items
+from copyhold.policy.state.values import REASONS
 
 ITEMS, INDEX, READY = "processedItems", "targetRecords", "Ready"
 _NAMES = {ITEMS: ITEMS, INDEX: "records"}

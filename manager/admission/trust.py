@@ -20,7 +20,7 @@ from copyhold.manager.admission.webhooks import ATTEMPTS, address_of
 from copyhold.manager.kube.interfaces import Cluster, Resource
 from copyhold.manager.kube.retries import retry_on
 from copyhold.manager.kube.watch import WatchState, follow
-from copyhold.policy.plan.writing import backoff
+from copyhold.policy.write import backoff
 
 log = structlog.get_logger("copyhold")
 

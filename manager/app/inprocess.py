@@ -15,9 +15,9 @@ from copyhold.manager.controller.controller import Controller
 from copyhold.manager.election.elector import Elector, NoElection
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.kube.platform import with_platform
-from copyhold.manager.reconcile.actions.outcome import Outcome
 from copyhold.manager.reconcile.context import Observer
-from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.state.outcome import Outcome
+from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.manager.render.coercion import Schemas
 from copyhold.manager.render.helm.charts import Charts
 from copyhold.manager.render.pool import Renderer

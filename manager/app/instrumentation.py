@@ -14,7 +14,7 @@ from copyhold.apis.reasons import Reason
 from copyhold.manager.app.optional_parts import GroupMetrics
 from copyhold.manager.common.progress import advanced
 from copyhold.manager.reconcile.context import Observer
-from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.manager.telemetry.events import EventType, Notice, Recorder
 from copyhold.manager.telemetry.metrics import Metrics, Share, kind_word
 from copyhold.policy.kube.conditions import ready_of

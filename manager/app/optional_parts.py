@@ -19,8 +19,8 @@ from copyhold.manager.election.elector import Elector
 from copyhold.manager.kube.interfaces import Cluster
 from copyhold.manager.reconcile.context import Observer, Reconciler
 from copyhold.manager.reconcile.hooks import Prune
-from copyhold.manager.reconcile.planning.plan_context import InstanceSource, PlanContext
-from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.read.plan_context import InstanceSource, PlanContext
+from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.manager.render.helm.charts import Charts
 from copyhold.policy.settings import ControllerSettings
 

@@ -16,7 +16,7 @@ from copyhold.manager.permits.controller import records
 from copyhold.manager.permits.controller.context import Permits
 from copyhold.manager.permits.signing.keys import Keyring
 from copyhold.manager.permits.snapshot import secrets
-from copyhold.manager.reconcile.planning.index import TargetIndex
+from copyhold.manager.reconcile.read.index import TargetIndex
 
 log = structlog.get_logger("copyhold")
 

@@ -19,7 +19,7 @@ from copyhold.manager.election.elector import Elector
 from copyhold.manager.kube.capabilities import CapabilityReader
 from copyhold.manager.kube.interfaces import Cluster
 from copyhold.manager.reconcile.context import Observer
-from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.read.plan_context import PlanContext
 from copyhold.manager.render.helm.charts import Charts
 from copyhold.manager.stakater import coexistence
 from copyhold.manager.stakater.admission import hooks

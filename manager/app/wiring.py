@@ -25,7 +25,7 @@ from copyhold.manager.permits.controller.revoke import revoke
 from copyhold.manager.permits.controller.standby import PermitStandby
 from copyhold.manager.permits.controller.template_status import PermitTemplateLoop
 from copyhold.manager.reconcile.context import Observer, Reconciler
-from copyhold.manager.reconcile.planning.plan_context import NO_UNIT
+from copyhold.manager.reconcile.read.plan_context import NO_UNIT
 from copyhold.manager.reconcile.reconciler import ResourceReconciler
 from copyhold.manager.render.coercion import Schemas
 from copyhold.manager.render.helm.charts import Charts

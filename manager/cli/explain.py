@@ -103,7 +103,7 @@ async def _warn_of_outage(planner: Planner) -> None:
 def lines(found: Explanation) -> Iterator[str]:
     """Format an explanation as lines of text."""
     from copyhold.manager.cli.explain_removals import removal_rows
-    from copyhold.policy.plan.messages.failures import located
+    from copyhold.policy.wording.causes import located
 
     yield str(found.key) if found.there else f"{found.key} (does not exist)"
     if found.field and found.there:

@@ -6,7 +6,7 @@ from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Problem
 from copyhold.manager.cli.plan_output.targets import when
 from copyhold.manager.client.inspect.removals import Removal
-from copyhold.policy.plan.decide import Verb
+from copyhold.policy.plan.decision import Verb
 
 RESULTS = {
     Verb.REMOVE: "the object is deleted",

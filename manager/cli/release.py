@@ -169,8 +169,8 @@ async def _release_many(cluster: ApiCluster, namespace: str, parent: str, *, del
     from copyhold.apis.meta import MANAGED, PARENT_PREFIX
     from copyhold.manager.client.install.release_all import clean_up, remedies, select
     from copyhold.manager.client.install.search import search
-    from copyhold.policy.plan.messages.failures import counted
-    from copyhold.policy.removal.cleanup import Cleanup
+    from copyhold.policy.prune.cleanup import Cleanup
+    from copyhold.policy.wording.lists import counted
 
     found = await search(cluster, f"{PARENT_PREFIX}{parent}" if parent else MANAGED, namespace)
     with _needing_administrator():

@@ -202,7 +202,7 @@ class _Uninstall:
         from copyhold.manager.client.install.permits import grants
         from copyhold.manager.client.install.uninstall import every
         from copyhold.policy.permits.phases.extension import data_keys
-        from copyhold.policy.plan.messages.failures import some
+        from copyhold.policy.wording.lists import some
 
         for permit in (
             () if self.families else await every(self.cluster, lambda one: grants(one) and one.uid not in self.announced)
@@ -253,7 +253,7 @@ class _Uninstall:
         from copyhold.manager.client.install import retained
         from copyhold.manager.client.install.uninstall import drop_parent, every, is_retained
         from copyhold.manager.permits.controller.records import delete_record, list_records
-        from copyhold.policy.plan.messages.failures import counted
+        from copyhold.policy.wording.lists import counted
 
         permits = await every(self.cluster, is_retained)
         records = [] if self.families else await list_records(self.cluster)

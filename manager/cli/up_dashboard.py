@@ -19,11 +19,11 @@ from copyhold.apis.record import Record
 from copyhold.apis.values import value_class
 from copyhold.manager.cli.common import plain
 from copyhold.manager.permits.status import phase_of, who
-from copyhold.manager.reconcile.actions.outcome import Outcome
-from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.state.outcome import Outcome
+from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.policy.kube.conditions import ready_of
-from copyhold.policy.plan.decide import Verb
-from copyhold.policy.plan.messages.failures import counted
+from copyhold.policy.plan.decision import Verb
+from copyhold.policy.wording.lists import counted
 
 LAST = 8
 """The number of recent events that are shown."""

@@ -10,9 +10,9 @@ from copyhold.apis.meta import Key, Manifest, Ref, text_at
 from copyhold.apis.problems import Invalid
 from copyhold.apis.status_format import OldBehaviour, keeps
 from copyhold.policy.indexes import Index, Label, label_terms, selector_terms, tracked
-from copyhold.policy.inventory.layout import is_of_predecessor
 from copyhold.policy.plan.dependencies import is_applied, satisfies_applied_dependents, satisfies_dependents
 from copyhold.policy.rbac.prune_roles import is_prune_role
+from copyhold.policy.state.layout import is_of_predecessor
 from copyhold.policy.tenancy import WITH_TENANTS, Tenancy, TenantSource, labels_of
 from copyhold.policy.tenancy_index import TenancyIndex, tenant_selector
 

@@ -30,32 +30,33 @@ from copyhold.manager.controller.triggers import Listeners, Triggers
 from copyhold.manager.controller.workers import Workers
 from copyhold.manager.election.elector import Elector
 from copyhold.manager.kube.interfaces import Cluster
-from copyhold.manager.reconcile.applying.apply import patch_finalizer, retry_delay
 from copyhold.manager.reconcile.context import Clock, Observer, ReconcileContext, Reconciler, Result
+from copyhold.manager.reconcile.finalize import prune_without_finalizer
 from copyhold.manager.reconcile.hooks import Prune
-from copyhold.manager.reconcile.impersonation import Impersonation
-from copyhold.manager.reconcile.joined import apply_joined, find_joined
-from copyhold.manager.reconcile.planning.index import TargetIndex
-from copyhold.manager.reconcile.planning.plan_context import InstanceSource
-from copyhold.manager.reconcile.pruning.early_revocation import has_bindings, revoke_early_without_saving
-from copyhold.manager.reconcile.pruning.finalize import prune_without_finalizer
-from copyhold.manager.reconcile.pruning.prune import prune_all
-from copyhold.manager.reconcile.reporting.halted import report_aborted
-from copyhold.manager.reconcile.state import WHOLE, ParentState, pruned_of, ready_of
-from copyhold.manager.reconcile.storage.inventory import Inventory
-from copyhold.manager.reconcile.storage.packed import unpacked
-from copyhold.manager.reconcile.storage.recover import recover
+from copyhold.manager.reconcile.new_namespaces import apply_joined, find_joined
+from copyhold.manager.reconcile.prune.step import prune_all
+from copyhold.manager.reconcile.prune.withdrawn_access import has_bindings, revoke_early_without_saving
+from copyhold.manager.reconcile.read.impersonation import Impersonation
+from copyhold.manager.reconcile.read.index import TargetIndex
+from copyhold.manager.reconcile.read.plan_context import InstanceSource
+from copyhold.manager.reconcile.report.aborted import report_aborted
+from copyhold.manager.reconcile.state.inventory import Inventory
+from copyhold.manager.reconcile.state.packed import unpacked
+from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState, pruned_of, ready_of
+from copyhold.manager.reconcile.state.recover import recover
+from copyhold.manager.reconcile.write.backoff import retry_delay
+from copyhold.manager.reconcile.write.finalizer import patch_finalizer
 from copyhold.manager.render.coercion import Schemas
 from copyhold.manager.render.pool import Renderer
 from copyhold.manager.transport import client
 from copyhold.policy.fairness import tenant_of
 from copyhold.policy.indexes import Tracked
-from copyhold.policy.inventory.layout import INLINE
 from copyhold.policy.kube.contents import grants_access
 from copyhold.policy.memory import source_bytes
 from copyhold.policy.plan.deletion import lacks_finalizer
-from copyhold.policy.plan.ownership.returning import orphans_of
+from copyhold.policy.plan.ownership.unchanged_orphans import orphans_of
 from copyhold.policy.settings import ControllerSettings
+from copyhold.policy.state.layout import INLINE
 
 log = structlog.get_logger("copyhold")
 

@@ -11,7 +11,7 @@ from copyhold.manager.controller.cache import Cache
 from copyhold.manager.controller.handlers import cached_namespace, relevant_fields, resource_of, without_managed_fields
 from copyhold.manager.kube.interfaces import ClusterReader, Resource
 from copyhold.manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
-from copyhold.manager.reconcile.planning.live import listed
+from copyhold.manager.reconcile.read.live import listed
 from copyhold.policy.tenancy import Tenancy, TenantSource
 
 FEW = 4

@@ -10,10 +10,10 @@ from copyhold.apis.reasons import Reason
 from copyhold.manager.common.logs import logger
 from copyhold.manager.common.pacing import paced
 from copyhold.manager.kube.interfaces import Actor, Cluster, Resource
-from copyhold.manager.reconcile.planning.index import TargetIndex
-from copyhold.manager.reconcile.storage.leftovers import sweep as sweep_shards
+from copyhold.manager.reconcile.read.index import TargetIndex
+from copyhold.manager.reconcile.state.leftovers import sweep as sweep_shards
 from copyhold.policy.account import account_of
-from copyhold.policy.plan.ownership.restore import was_restored
+from copyhold.policy.plan.postponing.restore import was_restored
 from copyhold.policy.ssa.origin import left_origin, origins
 from copyhold.policy.ssa.orphaning import orphan_patch
 from copyhold.policy.ssa.ownership import applied_by, may_exist

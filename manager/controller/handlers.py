@@ -10,7 +10,7 @@ from copyhold.apis.meta import Manifest, Ref
 from copyhold.manager.controller.cache import Cache
 from copyhold.manager.controller.triggers import Triggers
 from copyhold.manager.kube.interfaces import Event, Resource
-from copyhold.manager.reconcile.storage.packed import packed
+from copyhold.manager.reconcile.state.packed import packed
 from copyhold.policy.kube import velero
 from copyhold.policy.plan.deletion import lacks_finalizer
 from copyhold.policy.tenancy import TenantSource

@@ -44,8 +44,8 @@ from copyhold.manager.kube.interfaces import Cluster, Event, Listing, Resource
 from copyhold.manager.kube.resources import CAPSULE_TENANTS, CRDS, NAMESPACES, RBAC_RESOURCES, SERVICE_ACCOUNTS
 from copyhold.manager.kube.watch import WatchState, follow
 from copyhold.manager.reconcile.context import Wait
-from copyhold.manager.reconcile.planning.index import TargetIndex
-from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.manager.reconcile.read.index import TargetIndex
+from copyhold.manager.reconcile.read.sources import Source
 from copyhold.policy.kube.history import in_etcd
 from copyhold.policy.rbac.generated import is_for_controller
 from copyhold.policy.tenancy import CAPSULE_CRD, TenantSource, terminating, why_unknown

@@ -11,10 +11,10 @@ from copyhold.apis.meta import Key
 from copyhold.apis.record import Record
 from copyhold.manager.controller.cache import Cache
 from copyhold.manager.kube.interfaces import Cluster, ClusterReader
-from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.manager.reconcile.state.inventory import Inventory
 
 if TYPE_CHECKING:
-    from copyhold.manager.reconcile.state import ParentState
+    from copyhold.manager.reconcile.state.parent_state import ParentState
 
 
 class Inventories:

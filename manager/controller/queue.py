@@ -10,7 +10,7 @@ from time import monotonic
 from copyhold.apis.parts import is_part
 from copyhold.apis.values import value_class
 from copyhold.policy.fairness import may_start
-from copyhold.policy.plan.writing.backoff import follow
+from copyhold.policy.write.backoff import follow
 
 SWEEP_PERIOD = 60.0
 """Seconds between two removals of the rate limits that have passed."""

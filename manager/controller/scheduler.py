@@ -17,13 +17,13 @@ from copyhold.manager.controller.target_limit import TargetLimit
 from copyhold.manager.controller.triggers import Triggers
 from copyhold.manager.election.elector import Elector
 from copyhold.manager.kube.interfaces import Cluster, Resource
-from copyhold.manager.reconcile.actions.outcome import Outcome
 from copyhold.manager.reconcile.context import Observer
-from copyhold.manager.reconcile.planning.creation import check_creation
-from copyhold.manager.reconcile.planning.plan_context import Dependencies, InstanceSource, PlanContext
-from copyhold.manager.reconcile.planning.planner import Proposal
-from copyhold.manager.reconcile.rendering.sources import Source
-from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.read.creation import check_creation
+from copyhold.manager.reconcile.read.plan_context import Dependencies, InstanceSource, PlanContext
+from copyhold.manager.reconcile.read.sources import Source
+from copyhold.manager.reconcile.state.outcome import Outcome
+from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.manager.render.coercion import Schemas
 from copyhold.manager.render.pool import Renderer
 from copyhold.policy.settings import ControllerSettings

@@ -13,7 +13,7 @@ from copyhold.apis.selector import Selector
 from copyhold.manager.apimachinery.meta import selectors
 from copyhold.manager.apimachinery.meta.status import StatusError
 from copyhold.manager.kube.interfaces import Event
-from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.manager.reconcile.read.sources import Source
 from copyhold.policy.kube.contents import has_values
 from copyhold.policy.kube.status_writes import Fingerprint, fingerprint, is_status_write
 from copyhold.policy.tenancy import labels_of

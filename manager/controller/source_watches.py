@@ -11,7 +11,7 @@ import structlog
 from copyhold.manager.controller.source_matches import SourceMatches
 from copyhold.manager.controller.triggers import Triggers
 from copyhold.manager.kube.interfaces import Event
-from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.manager.reconcile.read.sources import Source
 
 log = structlog.get_logger("copyhold")
 

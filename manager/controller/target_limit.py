@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING
 from copyhold.apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
 from copyhold.manager.controller.cache import Cache
 from copyhold.policy.plan.order import Plan
-from copyhold.policy.plan.writing.target_limit import admitted, new_targets, within_limit
+from copyhold.policy.plan.postponing.target_limit import admitted, new_targets, within_limit
 
 if TYPE_CHECKING:  # `copyhold rbac` needs no reconciler
-    from copyhold.manager.reconcile.state import ParentState
+    from copyhold.manager.reconcile.state.parent_state import ParentState
 
 
 @dataclass(slots=True)

@@ -7,7 +7,7 @@ from copyhold.apis.meta import Key, older, split_api_version
 from copyhold.manager.controller.triggers import Triggers
 from copyhold.manager.kube.interfaces import Event, Listing, Resource
 from copyhold.manager.kube.watch_view import places_of
-from copyhold.manager.reconcile.planning.index import TargetIndex
+from copyhold.manager.reconcile.read.index import TargetIndex
 from copyhold.policy.kube.jobs import JOB
 
 

@@ -15,11 +15,11 @@ from copyhold.apis.values import value_class
 from copyhold.manager.controller.cache import Cache, is_ready, visible_change
 from copyhold.manager.controller.queue import Queue
 from copyhold.manager.kube.interfaces import Event, Resource
-from copyhold.manager.reconcile.last_plan import EVERY_UNIT, LastPlan
-from copyhold.manager.reconcile.planning.index import TargetIndex
-from copyhold.manager.reconcile.planning.plan_context import NO_UNIT
-from copyhold.manager.reconcile.rendering.sources import Source
-from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.read.index import TargetIndex
+from copyhold.manager.reconcile.read.plan_context import NO_UNIT
+from copyhold.manager.reconcile.read.sources import Source
+from copyhold.manager.reconcile.state.last_plan import EVERY_UNIT, LastPlan
+from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.policy.indexes import Index, tracked
 from copyhold.policy.plan.dependencies import satisfies_applied_dependents, satisfies_dependents
 from copyhold.policy.plan.exception_hooks import exception_hooks_of

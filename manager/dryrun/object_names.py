@@ -10,7 +10,7 @@ from copyhold.manager.dryrun.user_reads import Unreadable
 from copyhold.manager.kube.interfaces import ClusterReader, Resource
 from copyhold.manager.kube.resources import CAPSULE_TENANTS
 from copyhold.manager.kube.restmapper import has_name
-from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.wording.lists import some
 
 
 def key_of(resource: Resource, manifest: Manifest) -> Key:

@@ -10,7 +10,7 @@ from copyhold.manager.common.pacing import gathered
 from copyhold.manager.dryrun.layer import Layer
 from copyhold.manager.dryrun.object_names import key_of
 from copyhold.manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
-from copyhold.policy.removal.containers import is_container
+from copyhold.policy.prune.containers import is_container
 
 
 @value_class

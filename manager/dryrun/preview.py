@@ -33,30 +33,19 @@ from copyhold.apis.values import value_class
 from copyhold.manager.dryrun.listed_targets import ListedTargets
 from copyhold.manager.kube.interfaces import Actor, Cluster, Resource
 from copyhold.manager.kube.permissions import is_allowed_for
-from copyhold.manager.reconcile.applying.denials import Denials
-from copyhold.manager.reconcile.applying.ssa import actor_for, must_read, proof_for, resource_for, send_apply, stored_entries
-from copyhold.manager.reconcile.applying.transfer import PlannedTransfer
-from copyhold.manager.reconcile.applying.writing import check_recreate
-from copyhold.manager.reconcile.planning.creation import check_creation
-from copyhold.manager.reconcile.planning.live import resource_of
+from copyhold.manager.reconcile.read.actors import actor_for, proof_for
+from copyhold.manager.reconcile.read.creation import check_creation
+from copyhold.manager.reconcile.read.denials import Denials
+from copyhold.manager.reconcile.read.live import resource_for, resource_of
+from copyhold.manager.reconcile.write.attempts import check_recreate
+from copyhold.manager.reconcile.write.ssa import must_read, send_apply, stored_entries
+from copyhold.manager.reconcile.write.transfer import PlannedTransfer
 from copyhold.policy.kube.deep_json import encode_json
-from copyhold.policy.plan.decide import Decision, Owner, Verb
+from copyhold.policy.plan.apply_body import PreparedApply, to_apply
+from copyhold.policy.plan.decision import Decision, Owner, Verb
 from copyhold.policy.plan.exception_hooks import exception_hooks_of
-from copyhold.policy.plan.messages.denials import rbac_remedy
 from copyhold.policy.plan.ownership.precedence import unforceable_conflicts
-from copyhold.policy.plan.ownership.transfers import after_transfer, may_inherit, predicted_note
-from copyhold.policy.plan.writing.apply_body import PreparedApply, to_apply
-from copyhold.policy.plan.writing.recreation import changes_type
-from copyhold.policy.plan.writing.rejections import leftovers, recreates, take_leftovers_patch, with_remedy
-from copyhold.policy.plan.writing.write_options import (
-    as_sole_owner,
-    may_have_lost_entry,
-    metadata_update,
-    needs_live_object,
-    prepare_apply,
-    rebuilt_entries,
-    without,
-)
+from copyhold.policy.read.denials import rbac_remedy
 from copyhold.policy.ssa.agreement import disputed
 from copyhold.policy.ssa.entries import entries_of, entries_patch, with_entries
 from copyhold.policy.ssa.fields import step
@@ -66,6 +55,18 @@ from copyhold.policy.ssa.outcomes import after_create, remaining, with_owner
 from copyhold.policy.ssa.ownership import field_manager
 from copyhold.policy.ssa.payload import SERVER_SET, identity_only, is_mark
 from copyhold.policy.ssa.simulate import fields_lost_on_release, held_by_others, simulate_apply
+from copyhold.policy.write.recreation import changes_type
+from copyhold.policy.write.rejections import leftovers, recreates, take_leftovers_patch, with_remedy
+from copyhold.policy.write.transfers import after_transfer, may_inherit, predicted_note
+from copyhold.policy.write.write_options import (
+    as_sole_owner,
+    may_have_lost_entry,
+    metadata_update,
+    needs_live_object,
+    prepare_apply,
+    rebuilt_entries,
+    without,
+)
 
 if TYPE_CHECKING:  # it loads a part of the embedded cluster, which the Python library does not need
     from copyhold.manager.dryrun.folder import Folder

@@ -22,7 +22,7 @@ from copyhold.manager.apimachinery.meta.status import Cause
 from copyhold.manager.apimachinery.strategy import Strategy, strategy
 from copyhold.manager.dryrun.folder import Folder
 from copyhold.manager.dryrun.preview import APPLIES, Preview, Previewer
-from copyhold.policy.plan.decide import Decision, Owner, Verb
+from copyhold.policy.plan.decision import Decision, Owner, Verb
 
 SHOWN = 5
 """The maximum number of errors that are shown for one object."""

@@ -28,23 +28,24 @@ from copyhold.manager.library.protection import find_protection, for_pruning
 from copyhold.manager.library.references import resolvable
 from copyhold.manager.library.revocation import Revocation
 from copyhold.manager.library.scheduler import SingleCall
-from copyhold.manager.reconcile.actions.outcome import Outcome
-from copyhold.manager.reconcile.applying.apply import Save, set_finalizer
 from copyhold.manager.reconcile.context import Clock, Observer, ReconcileContext, Result
 from copyhold.manager.reconcile.hooks import Hooks
-from copyhold.manager.reconcile.planning.plan_context import PlanContext
-from copyhold.manager.reconcile.pruning.prune import prune_all
+from copyhold.manager.reconcile.prune.step import prune_all
+from copyhold.manager.reconcile.read.plan_context import PlanContext
 from copyhold.manager.reconcile.reconciler import reconcile
-from copyhold.manager.reconcile.reporting.status import StatusInput
-from copyhold.manager.reconcile.state import WHOLE, ParentState
-from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.manager.reconcile.report.status import StatusInput
+from copyhold.manager.reconcile.state.inventory import Inventory
+from copyhold.manager.reconcile.state.outcome import Outcome
+from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
+from copyhold.manager.reconcile.write.finalizer import set_finalizer
+from copyhold.manager.reconcile.write.step import Save
 from copyhold.manager.render.coercion import Schemas
 from copyhold.policy.kube.contents import grants_access, has_data
 from copyhold.policy.kube.timestamps import format_time, parse_time
 from copyhold.policy.owner_status import ITEMS, READY, ready_in
-from copyhold.policy.plan.messages.hints import health_hints
 from copyhold.policy.plan.order import Plan
-from copyhold.policy.removal.expiry import has_ended, never_orphaned, revocable, seconds_left, with_ends
+from copyhold.policy.prune.expiry import has_ended, never_orphaned, revocable, seconds_left, with_ends
+from copyhold.policy.render.hints import health_hints
 from copyhold.policy.ssa.ownership import library_prefix
 
 OUTDATED = "a newer generation has been reconciled: read the owner again, and rebuild the groups"

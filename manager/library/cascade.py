@@ -22,12 +22,12 @@ from copyhold.manager.common.pacing import gathered
 from copyhold.manager.kube.addressing import collection_path
 from copyhold.manager.kube.interfaces import Actor
 from copyhold.manager.library.cluster import OwnerCluster
-from copyhold.manager.reconcile.planning.live import read_metadata, resource_of
+from copyhold.manager.reconcile.read.live import read_metadata, resource_of
 from copyhold.policy.kube.contents import has_data
 from copyhold.policy.kube.deep_json import decode_json, limit_depth
 from copyhold.policy.plan.deletion import ORPHANING
-from copyhold.policy.plan.messages.failures import some
 from copyhold.policy.ssa.references import has_lost_reference, refers_to
+from copyhold.policy.wording.lists import some
 
 VERSIONS = 32
 """How many earlier versions of a deleted owner are read at most."""

@@ -7,18 +7,18 @@ from itertools import filterfalse
 from copyhold.apis.intent import Group
 from copyhold.apis.meta import Key
 from copyhold.apis.reasons import Reason
-from copyhold.manager.reconcile.applying.apply import ApplyHooks, apply_plan, unsaved
 from copyhold.manager.reconcile.context import ReconcileContext, Result
-from copyhold.manager.reconcile.planning.plan_context import PlanContext, PlanRequest
-from copyhold.manager.reconcile.planning.planner import propose_nothing
-from copyhold.manager.reconcile.pruning.evidence import gather, pass_gates
-from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.plan.planner import propose_nothing
+from copyhold.manager.reconcile.prune.evidence import gather, pass_gates
+from copyhold.manager.reconcile.read.plan_context import PlanContext, PlanRequest
+from copyhold.manager.reconcile.state.parent_state import ParentState
+from copyhold.manager.reconcile.write.step import ApplyHooks, apply_plan, unsaved
 from copyhold.policy.kube.contents import has_data
 from copyhold.policy.plan.decision import Decision, Verb
 from copyhold.policy.plan.order import Plan
+from copyhold.policy.prune.evidence import NO_APPLIES, InventoryView
+from copyhold.policy.prune.expiry import has_ended, with_ends
 from copyhold.policy.record_index import RecordIndex
-from copyhold.policy.removal.evidence import NO_APPLIES, InventoryView
-from copyhold.policy.removal.expiry import has_ended, with_ends
 
 
 async def note_ends(plan_ctx: PlanContext, state: ParentState, groups: Sequence[Group], now: datetime) -> Plan:

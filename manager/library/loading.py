@@ -14,20 +14,20 @@ from copyhold.manager.kube.interfaces import Cluster
 from copyhold.manager.kube.resources import NAMESPACES
 from copyhold.manager.library.cluster import OwnerCluster
 from copyhold.manager.library.scheduler import ConditionsOnly
-from copyhold.manager.reconcile.planning.index import TargetIndex
-from copyhold.manager.reconcile.planning.plan_context import PlanContext, PlanRequest
-from copyhold.manager.reconcile.planning.planner import propose
-from copyhold.manager.reconcile.state import ParentState
-from copyhold.manager.reconcile.storage.inventory import Inventory
-from copyhold.manager.reconcile.storage.recover import recover
+from copyhold.manager.reconcile.plan.planner import propose
+from copyhold.manager.reconcile.read.index import TargetIndex
+from copyhold.manager.reconcile.read.plan_context import PlanContext, PlanRequest
+from copyhold.manager.reconcile.state.inventory import Inventory
+from copyhold.manager.reconcile.state.parent_state import ParentState
+from copyhold.manager.reconcile.state.recover import recover
 from copyhold.manager.render.coercion import Schemas
 from copyhold.policy.account import Accounts
-from copyhold.policy.inventory.layout import INLINE, fits_inline
 from copyhold.policy.owner_status import ITEMS
-from copyhold.policy.plan.records import first_record
+from copyhold.policy.prune.expiry import stated_keys
 from copyhold.policy.record_index import RecordIndex
-from copyhold.policy.removal.expiry import stated_keys
 from copyhold.policy.settings import ControllerSettings
+from copyhold.policy.state.layout import INLINE, fits_inline
+from copyhold.policy.state.records import first_record
 from copyhold.policy.tenancy import Tenancy
 
 LARGE = f"nothing is applied, because an inventory of more than {INLINE} targets needs TargetRecords"

@@ -16,13 +16,14 @@ from copyhold.manager.library.cluster import DATA_KEPT, OwnerCluster
 from copyhold.manager.library.expiry import note_ends, without_kept_data
 from copyhold.manager.library.loading import NOT_INSTALLED, is_large, load
 from copyhold.manager.library.protection import is_installed
-from copyhold.manager.reconcile.applying.ssa import actor_for, resource_for
-from copyhold.manager.reconcile.planning.plan_context import PlanContext, PlanRequest
-from copyhold.manager.reconcile.planning.planner import check_templates, propose, propose_nothing
-from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.plan.planner import check_templates, propose, propose_nothing
+from copyhold.manager.reconcile.read.actors import actor_for
+from copyhold.manager.reconcile.read.live import resource_for
+from copyhold.manager.reconcile.read.plan_context import PlanContext, PlanRequest
+from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.manager.render.coercion import Schemas
-from copyhold.policy.plan.decide import Decision, Owner, Verb
-from copyhold.policy.removal.expiry import never_orphaned, stated_keys
+from copyhold.policy.plan.decision import Decision, Owner, Verb
+from copyhold.policy.prune.expiry import never_orphaned, stated_keys
 
 
 async def plan_owner(

@@ -10,7 +10,7 @@ from copyhold.manager.admission.policies import API_VERSION, BINDING, POLICY
 from copyhold.manager.admission.protection import NAME
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.kube.interfaces import Actor
-from copyhold.manager.reconcile.storage import inventory
+from copyhold.manager.reconcile.state import inventory
 from copyhold.manager.transport.endpoint import As
 
 _IGNORED = "policy.protect has no effect, because {}, or set protect=False"

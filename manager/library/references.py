@@ -6,9 +6,9 @@ from copyhold.apis.intent import Group
 from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Blocked, Invalid
 from copyhold.manager.kube.interfaces import Cluster
-from copyhold.policy.plan.messages.failures import some
-from copyhold.policy.plan.placement import check_document
+from copyhold.policy.render.placement import check_document
 from copyhold.policy.ssa.references import refers_to, without_reference
+from copyhold.policy.wording.lists import some
 
 LEFT_OUT = (
     "the reference to the owner is left out of {}, because Kubernetes allows it only in the owner's namespace: "

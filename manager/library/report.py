@@ -10,10 +10,10 @@ from copyhold.apis.problems import Blocked, Invalid
 from copyhold.apis.reasons import AUTHOR, Reason
 from copyhold.apis.record import Record
 from copyhold.manager.reconcile.context import Result
-from copyhold.manager.reconcile.reporting.status import StatusInput, conditions, listing
+from copyhold.manager.reconcile.report.status import StatusInput, conditions, listing
 from copyhold.policy.kube.timestamps import parse_time
 from copyhold.policy.owner_status import ready_in
-from copyhold.policy.plan.writing.backoff import backoff
+from copyhold.policy.write.backoff import backoff
 
 NAMESPACE_DELETED = "its namespace is being deleted: create the namespace again afterwards, or remove the target"
 

@@ -9,8 +9,8 @@ from copyhold.apis.problems import Problem
 from copyhold.apis.record import Record
 from copyhold.manager.client.inspect.plan_report import PlannedTarget
 from copyhold.manager.library.call import Report
-from copyhold.manager.reconcile.actions.outcome import Outcome
-from copyhold.policy.plan.decide import Verb
+from copyhold.manager.reconcile.state.outcome import Outcome
+from copyhold.policy.plan.decision import Verb
 
 Action = Literal["Create", "Adopt", "Apply", "Remove", "Release", "Orphan", "Conflict", "Fail"]
 

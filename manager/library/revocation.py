@@ -20,13 +20,14 @@ from copyhold.manager.common.pacing import gathered
 from copyhold.manager.kube.interfaces import Actor, Cluster
 from copyhold.manager.kube.retries import retry_on
 from copyhold.manager.permits.controller.revoke import empty
-from copyhold.manager.reconcile.actions.outcome import ExecuteOptions, Outcome
-from copyhold.manager.reconcile.applying.apply import MAX_ATTEMPTS
-from copyhold.manager.reconcile.applying.executor import execute_one
-from copyhold.manager.reconcile.planning.plan_context import PlanContext, PlanRequest
-from copyhold.manager.reconcile.planning.planner import propose_nothing
+from copyhold.manager.reconcile.plan.planner import propose_nothing
+from copyhold.manager.reconcile.read.plan_context import PlanContext, PlanRequest
+from copyhold.manager.reconcile.state.outcome import Outcome
+from copyhold.manager.reconcile.write.executor import execute_one
+from copyhold.manager.reconcile.write.options import ExecuteOptions
+from copyhold.manager.reconcile.write.step import MAX_ATTEMPTS
 from copyhold.policy.kube.contents import grants_access
-from copyhold.policy.removal.expiry import has_ended, stated_keys
+from copyhold.policy.prune.expiry import has_ended, stated_keys
 from copyhold.policy.ssa.ownership import observe
 
 

@@ -8,13 +8,13 @@ from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Invalid, Problem
 from copyhold.apis.values import value_class
-from copyhold.manager.reconcile.actions.outcome import Outcome
-from copyhold.manager.reconcile.planning.plan_context import Dependencies, PlanContext
-from copyhold.manager.reconcile.planning.planner import Proposal
-from copyhold.manager.reconcile.rendering.sources import Source
-from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.read.plan_context import Dependencies, PlanContext
+from copyhold.manager.reconcile.read.sources import Source
+from copyhold.manager.reconcile.state.outcome import Outcome
+from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.manager.render.pool import Renderer
-from copyhold.policy.plan.writing import apply_condition
+from copyhold.policy.cel import conditions as apply_condition
 
 
 class ConditionsOnly(Renderer):

@@ -12,12 +12,12 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.values import value_class
 from copyhold.manager.common.turns import Usage
 from copyhold.manager.kube.interfaces import Cluster, Resource
-from copyhold.manager.reconcile.actions.outcome import Outcome
-from copyhold.manager.reconcile.impersonation import Impersonation
-from copyhold.manager.reconcile.planning.plan_context import Dependencies, PlanContext
-from copyhold.manager.reconcile.planning.planner import Proposal
-from copyhold.manager.reconcile.rendering.sources import Source
-from copyhold.manager.reconcile.state import WHOLE, ParentState
+from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.read.impersonation import Impersonation
+from copyhold.manager.reconcile.read.plan_context import Dependencies, PlanContext
+from copyhold.manager.reconcile.read.sources import Source
+from copyhold.manager.reconcile.state.outcome import Outcome
+from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
 from copyhold.policy.settings import ControllerSettings
 
 

@@ -6,13 +6,13 @@ from copyhold.apis.meta import Key
 from copyhold.apis.problems import Invalid, Problem
 from copyhold.apis.record import SHARED
 from copyhold.manager.reconcile.context import ReconcileContext, Result
-from copyhold.manager.reconcile.planning.plan_context import PlanRequest
-from copyhold.manager.reconcile.planning.planner import plan_units
-from copyhold.manager.reconcile.rendering.sources import Reads
-from copyhold.manager.reconcile.selection import all_units
-from copyhold.manager.reconcile.state import WHOLE, ParentState
+from copyhold.manager.reconcile.plan.planner import plan_units
+from copyhold.manager.reconcile.read.plan_context import PlanRequest
+from copyhold.manager.reconcile.read.sources import Reads
+from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
+from copyhold.manager.reconcile.state.selection import all_units
 from copyhold.policy.agenda.batching import forecast_size
-from copyhold.policy.plan.drift import Difference, Drift, difference_of
+from copyhold.policy.report.drift import Difference, Drift, difference_of
 
 
 async def compare_if_due(ctx: ReconcileContext, state: ParentState) -> Result:

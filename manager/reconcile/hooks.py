@@ -4,11 +4,11 @@ from collections.abc import Awaitable, Callable
 
 from copyhold.apis.meta import Manifest
 from copyhold.apis.values import value_class
-from copyhold.manager.reconcile.applying.apply import Save
 from copyhold.manager.reconcile.context import ReconcileContext, Result
-from copyhold.manager.reconcile.pruning.prune import prune_all
-from copyhold.manager.reconcile.reporting.status import StatusInput, report
-from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.prune.step import prune_all
+from copyhold.manager.reconcile.report.status import StatusInput, report
+from copyhold.manager.reconcile.state.parent_state import ParentState
+from copyhold.manager.reconcile.write.step import Save
 
 Prune = Callable[[ReconcileContext, ParentState, Save], Awaitable[Result]]
 """Prunes the targets of a deleted parent. The records that remain are retried."""

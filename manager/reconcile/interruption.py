@@ -1,8 +1,10 @@
 """Notices that a user has cordoned, deleted or edited a parent during its reconcile."""
 
+from collections.abc import Callable
+
 from copyhold.apis.kind import Parent
 from copyhold.manager.reconcile.context import Scheduler
-from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.policy.agenda.interruption import interrupts
 
 
@@ -32,3 +34,12 @@ class Interruption:
     def insist(self) -> None:
         """Interrupt for a newer spec, even if the previous reconcile was interrupted too."""
         self._is_due = True
+
+
+Stopped = Callable[[], bool]
+"""Called before each write. Once it is true, the writes in flight complete, and no other starts."""
+
+
+def never() -> bool:
+    """The `Stopped` of work that must complete, such as a revocation."""
+    return False

@@ -4,9 +4,9 @@ import asyncio
 from collections.abc import Awaitable, Callable
 
 from copyhold.apis.record import SHARED
-from copyhold.manager.reconcile.actions.outcome import Stopped
 from copyhold.manager.reconcile.context import Scheduler
-from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.interruption import Stopped
+from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.policy.agenda.results import Failed, Interrupted, StepResult, Triggered
 from copyhold.policy.agenda.state import Agenda, Extent, after
 from copyhold.policy.agenda.steps import CheckBudget, PlanBatch, Report, Wait, Widen, Work, Write, next_step

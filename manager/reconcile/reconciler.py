@@ -6,40 +6,40 @@ from copyhold.apis.intent import Family, Intent
 from copyhold.apis.kind import Parent
 from copyhold.apis.problems import Blocked, Problem, Stale
 from copyhold.apis.reasons import Reason
-from copyhold.manager.reconcile.applying.apply import retry
-from copyhold.manager.reconcile.applying.health import poll_delay
 from copyhold.manager.reconcile.context import ReconcileContext, Result
 from copyhold.manager.reconcile.drift import compare_if_due
+from copyhold.manager.reconcile.finalize import finalize
 from copyhold.manager.reconcile.hooks import NATIVE, Hooks
 from copyhold.manager.reconcile.interruption import Interruption
 from copyhold.manager.reconcile.loop import Loop
-from copyhold.manager.reconcile.planning.plan_context import NO_UNIT, PlanRequest
-from copyhold.manager.reconcile.planning.planner import check_parent, check_templates, propose_outside
-from copyhold.manager.reconcile.pruning.early_revocation import (
+from copyhold.manager.reconcile.plan.planner import check_parent, check_templates, propose_outside
+from copyhold.manager.reconcile.prune.step import poll_removals, prune, record_choices, remaining_bindings
+from copyhold.manager.reconcile.prune.subjects import revoke
+from copyhold.manager.reconcile.prune.withdrawn_access import (
     forecast_bindings,
     prune_bindings_of_people,
     report_cordoned_access,
     revoke_early,
     revoking_if_slow,
 )
-from copyhold.manager.reconcile.pruning.finalize import finalize
-from copyhold.manager.reconcile.pruning.prune import poll_removals, prune, record_choices, remaining_bindings
-from copyhold.manager.reconcile.pruning.revocation import revoke
-from copyhold.manager.reconcile.reporting.report import save_status
+from copyhold.manager.reconcile.read.plan_context import NO_UNIT, PlanRequest
+from copyhold.manager.reconcile.report.step import save_status
 from copyhold.manager.reconcile.requests import accept_request
-from copyhold.manager.reconcile.rollouts.waves import Waves
-from copyhold.manager.reconcile.selection import requested_units
-from copyhold.manager.reconcile.state import WHOLE, ParentState
+from copyhold.manager.reconcile.rollout.waves import Waves
+from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
+from copyhold.manager.reconcile.state.selection import requested_units
 from copyhold.manager.reconcile.steps import Steps
+from copyhold.manager.reconcile.write.backoff import retry
+from copyhold.manager.reconcile.write.health import poll_delay
 from copyhold.policy.account import Accounts, account, impersonation_denial
 from copyhold.policy.agenda.interruption import is_deleted
 from copyhold.policy.agenda.results import Failed, ParentBlocked, Units
 from copyhold.policy.agenda.state import Extent
 from copyhold.policy.agenda.steps import Report
 from copyhold.policy.kube.contents import is_binding
-from copyhold.policy.removal.budget import Pruned, interrupted_removals
-from copyhold.policy.removal.confirmations import confirmed_records
-from copyhold.policy.removal.evidence import NO_APPLIES
+from copyhold.policy.prune.budget import Pruned, interrupted_removals
+from copyhold.policy.prune.confirmations import confirmed_records
+from copyhold.policy.prune.evidence import NO_APPLIES
 
 _CAN_STILL_RENDER = (Reason.DEPENDENCY_NOT_READY, Reason.DEPENDENCY_CYCLE, Reason.IMPERSONATION_FAILED)
 """A parent that is blocked for one of these reasons is still rendered, to find its withdrawn access."""
@@ -88,13 +88,13 @@ async def _reconcile(ctx: ReconcileContext, state: ParentState, units: Units, ho
         state.drift = None
     if parent.deleting:
         state.note_answered()
-        return await finalize(ctx, state, hooks, partial(save_status, ctx, state, hooks))
+        return await finalize(ctx, state, hooks, partial(save_status, ctx, state, hooks.report))
     if parent.cordoned:
         state.note_completed()
         result = await report_cordoned_access(ctx, state)
         result.merge(await compare_if_due(ctx, state))
         state.note_answered()
-        await save_status(ctx, state, hooks, cordoned=True)
+        await save_status(ctx, state, hooks.report, cordoned=True)
         return result
     return await _run_steps(ctx, state, hooks, waves, units, interruption)
 
@@ -103,7 +103,7 @@ async def _run_steps(
     ctx: ReconcileContext, state: ParentState, hooks: Hooks, waves: Waves, units: Units, interruption: Interruption
 ) -> Result:
     async def save() -> None:
-        await save_status(ctx, state, hooks, working=True)
+        await save_status(ctx, state, hooks.report, working=True)
         interruption.see(state.inventory.after(state.parent))  # the response can be ahead of the watch
 
     denial = await _impersonation_problem(ctx, state) if units is None or not state.is_fully_reconciled else None
@@ -163,7 +163,7 @@ async def _report_completed(ctx: ReconcileContext, state: ParentState, hooks: Ho
     unfinished = bool(state.retries.unwanted) or result.is_repeated
     if not result.is_repeated:
         state.note_answered()
-    result.merge(await waves.report(partial(save_status, ctx, state, hooks, working=unfinished)))
+    result.merge(await waves.report(partial(save_status, ctx, state, hooks.report, working=unfinished)))
     state.note_fully_reconciled()
     state.note_completed()
     state.use_saved_parent()
@@ -176,7 +176,7 @@ async def _report_interrupted(ctx: ReconcileContext, state: ParentState, hooks: 
     state.put_all(interrupted_removals(state.parent, state.records))
     versions = (ctx.scheduler.latest(state.parent), state.inventory.after(state.parent))
     if not any(map(is_deleted, versions)):
-        await save_status(ctx, state, hooks, working=True)
+        await save_status(ctx, state, hooks.report, working=True)
     state.use_saved_parent()
     result = Result()
     result.requeue(WHOLE)
@@ -231,7 +231,7 @@ async def _report_blocked(
 
     outside, inside = forecast.split(proposal.plan)
     keys = frozenset(decision.key for decision in outside.decisions)
-    save = partial(save_status, ctx, state, hooks, parent_problem=problem, outside=keys)
+    save = partial(save_status, ctx, state, hooks.report, parent_problem=problem, outside=keys)
     result = retry(state, WHOLE, [problem])
     unfinished, requeues = await prune_bindings_of_people(ctx, state, forecast, inside, save, interruption.is_due)
     result.merge(requeues)

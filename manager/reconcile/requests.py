@@ -3,10 +3,10 @@
 import structlog
 
 from copyhold.apis.problems import Problem
-from copyhold.manager.reconcile.applying.apply import retry_delay
 from copyhold.manager.reconcile.context import ReconcileContext, Result
-from copyhold.manager.reconcile.planning.plan_context import NO_UNIT
-from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.read.plan_context import NO_UNIT
+from copyhold.manager.reconcile.state.parent_state import ParentState
+from copyhold.manager.reconcile.write.backoff import retry_delay
 from copyhold.policy.agenda.requests import handled_token, requested_token
 
 log = structlog.get_logger("copyhold")

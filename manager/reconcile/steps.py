@@ -9,18 +9,20 @@ from copyhold.apis.intent import Intent
 from copyhold.apis.meta import Key
 from copyhold.apis.problems import Invalid, Problem
 from copyhold.apis.reasons import Reason
-from copyhold.manager.reconcile.actions.outcome import Stopped
-from copyhold.manager.reconcile.applying.apply import ApplyHooks, Save, Turns, apply_plan, retry, throttle_repairs, unit_of
-from copyhold.manager.reconcile.applying.refusals import skip_refused
 from copyhold.manager.reconcile.context import ReconcileContext, Result
-from copyhold.manager.reconcile.planning.plan_context import NO_UNIT, PlanContext, PlanRequest
-from copyhold.manager.reconcile.planning.planner import Proposal, owner_of, plan_units
-from copyhold.manager.reconcile.pruning.early_revocation import has_bindings
-from copyhold.manager.reconcile.pruning.prune import prune, remaining_bindings
-from copyhold.manager.reconcile.pruning.revocation import replacements_in, revoke, unfinished_bindings
-from copyhold.manager.reconcile.rollouts.waves import Waves
-from copyhold.manager.reconcile.selection import divide
-from copyhold.manager.reconcile.state import WHOLE, ParentState
+from copyhold.manager.reconcile.interruption import Stopped
+from copyhold.manager.reconcile.plan.planner import Proposal, owner_of, plan_units
+from copyhold.manager.reconcile.prune.step import prune, remaining_bindings
+from copyhold.manager.reconcile.prune.subjects import replacements_in, revoke, unfinished_bindings
+from copyhold.manager.reconcile.prune.withdrawn_access import has_bindings
+from copyhold.manager.reconcile.read.plan_context import NO_UNIT, PlanContext, PlanRequest
+from copyhold.manager.reconcile.rollout.waves import Waves
+from copyhold.manager.reconcile.state.outcome import unit_of
+from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
+from copyhold.manager.reconcile.state.selection import divide
+from copyhold.manager.reconcile.write.backoff import retry, throttle_repairs
+from copyhold.manager.reconcile.write.refusals import skip_refused
+from copyhold.manager.reconcile.write.step import ApplyHooks, Save, Turns, apply_plan
 from copyhold.policy.agenda.batching import batch_size, concerns_budget, is_independent
 from copyhold.policy.agenda.results import (
     Batch,
@@ -37,13 +39,13 @@ from copyhold.policy.agenda.results import (
 from copyhold.policy.agenda.state import Extent
 from copyhold.policy.agenda.steps import CheckBudget, CompleteRendering, PlanBatch, Prune, Widen, Work, Write
 from copyhold.policy.kube.contents import is_binding
-from copyhold.policy.plan.decide import PRUNES, Decision
+from copyhold.policy.plan.decision import PRUNES, Decision
 from copyhold.policy.plan.order import Plan, in_apply_order
-from copyhold.policy.plan.producers.departure import departures
-from copyhold.policy.plan.writing.target_limit import limit_problems
-from copyhold.policy.removal.access import Unfinished, is_unapplied
-from copyhold.policy.removal.budget import within_budget
-from copyhold.policy.removal.evidence import Applies
+from copyhold.policy.plan.postponing.target_limit import limit_problems
+from copyhold.policy.prune.access import Unfinished, is_unapplied
+from copyhold.policy.prune.budget import within_budget
+from copyhold.policy.prune.evidence import Applies
+from copyhold.policy.render.producers.departure import departures
 from copyhold.policy.tenancy import Tenancy
 
 

@@ -331,7 +331,7 @@ def check_group(group: Tree) -> list[Invalid]:
 
 
 def _where_problems(source: str, extra: list[str], place: str) -> list[Invalid]:
-    from copyhold.policy.plan.sources import where
+    from copyhold.policy.read import where
 
     try:
         where.check(source, extra)
@@ -391,7 +391,7 @@ def _name_problems(used: Sequence[tuple[str, CompiledTemplate]], names: Names, *
 def _condition_problems(source: str | None, place: str) -> list[Invalid]:
     if source is None:
         return []
-    from copyhold.policy.plan.writing.apply_condition import check as check_condition
+    from copyhold.policy.cel.conditions import check as check_condition
 
     try:
         check_condition(source)

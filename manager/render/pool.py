@@ -37,8 +37,8 @@ from copyhold.manager.render.requests import (
     rfc3339,
     with_texts,
 )
-from copyhold.policy.plan.sources.queries import query_problems
-from copyhold.policy.plan.writing.apply_condition import FAILED, TOO_MUCH
+from copyhold.policy.cel.conditions import FAILED, TOO_MUCH
+from copyhold.policy.read.queries import query_problems
 from copyhold.policy.substitution import Values
 
 RESTARTS = 5  # the maximum attempts of a long render whose worker is stopped by other jobs

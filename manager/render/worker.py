@@ -88,7 +88,7 @@ def queries(request: Tree, limits: wire.WorkerLimits) -> Iterator[Task]:
 
 def conditions(request: Tree, _: wire.WorkerLimits) -> Iterator[Task]:
     """One answer per (text, object): true or false."""
-    from copyhold.policy.plan.writing.apply_condition import holds, is_ready
+    from copyhold.policy.cel.conditions import holds, is_ready
 
     evaluate = is_ready if request["op"] == "readiness" else holds
     now = datetime.fromisoformat(request["now"])
@@ -99,7 +99,7 @@ def conditions(request: Tree, _: wire.WorkerLimits) -> Iterator[Task]:
 
 def where(request: Tree, _: wire.WorkerLimits) -> Iterator[Task]:
     """One answer per (text, variables): true or false."""
-    from copyhold.policy.plan.sources.where import selects
+    from copyhold.policy.read.where import selects
 
     inputs = BatchVariables(request["objects"], "")
     for source, wanted in request["items"]:

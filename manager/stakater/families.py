@@ -13,16 +13,16 @@ from copyhold.apis.problems import Problem, Stale
 from copyhold.manager.reconcile.context import ReconcileContext, Result
 from copyhold.manager.reconcile.hooks import NATIVE
 from copyhold.manager.reconcile.reconciler import ResourceReconciler, reconcile
-from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.manager.stakater.generated.store import delete_renderings
 from copyhold.manager.stakater.library import TemplateLoop
 from copyhold.manager.stakater.v1.hooks import HOOKS
 from copyhold.manager.stakater.v1.templates import V1TemplateLoop
 from copyhold.manager.stakater.v2 import reconciler as v2
 from copyhold.manager.stakater.v2.templates import V2TemplateLoop
-from copyhold.policy.inventory.layout import is_of_predecessor
 from copyhold.policy.ssa.entries import pinned
 from copyhold.policy.stakater.generated.status import STORED
+from copyhold.policy.state.layout import is_of_predecessor
 
 log = structlog.get_logger("copyhold")
 

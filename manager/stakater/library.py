@@ -12,7 +12,7 @@ from copyhold.manager.controller.status_loop import StatusLoop
 from copyhold.manager.election.elector import Elector
 from copyhold.manager.kube.capabilities import CapabilityReader
 from copyhold.manager.kube.interfaces import Cluster
-from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.read.plan_context import PlanContext
 from copyhold.manager.render.helm.charts import Charts
 from copyhold.manager.stakater.admission.hooks import name_of
 from copyhold.manager.stakater.generated.store import RenderingStore

@@ -20,7 +20,7 @@ from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram
 from copyhold.apis.intent import Family
 from copyhold.apis.kind import Parent, find
 from copyhold.apis.meta import Key, Manifest
-from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.state.parent_state import ParentState
 
 PREFIXES = {Family.V1: "template_operator_", Family.LEGACY: "multi_tenant_operator_"}
 

@@ -9,9 +9,9 @@ from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Problem
 from copyhold.manager.common.plan_memory import advise
-from copyhold.manager.reconcile.planning.plan_context import PlanContext
-from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
-from copyhold.manager.reconcile.rendering.sources import Inputs
+from copyhold.manager.reconcile.read.plan_context import PlanContext
+from copyhold.manager.reconcile.read.rendered_instance import RenderedInstance
+from copyhold.manager.reconcile.read.sources import Inputs
 from copyhold.manager.stakater.library import Library
 from copyhold.manager.stakater.v1 import rendering as v1
 from copyhold.manager.stakater.v2 import rendering as v2

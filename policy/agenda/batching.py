@@ -9,13 +9,13 @@ from copyhold.apis.intent import Intent, ScopeKind
 from copyhold.apis.meta import Key
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED, Record
-from copyhold.policy.inventory.layout import Layout, ShardBy, shard_order
-from copyhold.policy.plan.decide import Decision
-from copyhold.policy.plan.for_each.items import shared_by
+from copyhold.policy.plan.decision import Decision
 from copyhold.policy.plan.order import Plan
+from copyhold.policy.prune.budget import LimitedPlan
 from copyhold.policy.record_index import RecordIndex
-from copyhold.policy.removal.budget import LimitedPlan
+from copyhold.policy.render.items import shared_by
 from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.state.layout import Layout, ShardBy, shard_order
 
 BATCH = 500
 """The number of targets that are planned at a time."""

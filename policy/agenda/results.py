@@ -5,7 +5,7 @@ from collections.abc import Collection, Sequence
 from copyhold.apis.meta import Key
 from copyhold.apis.problems import Problem
 from copyhold.apis.values import value_class
-from copyhold.policy.plan.decide import Decision
+from copyhold.policy.plan.decision import Decision
 from copyhold.policy.plan.order import Plan
 
 Units = frozenset[str] | None

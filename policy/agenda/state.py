@@ -23,8 +23,8 @@ from copyhold.policy.agenda.results import (
     Triggered,
     Written,
 )
-from copyhold.policy.inventory.layout import shard_order
-from copyhold.policy.plan.decide import Decision
+from copyhold.policy.plan.decision import Decision
+from copyhold.policy.state.layout import shard_order
 
 _PRECEDENCE = (Entangled, ParentBlocked, Interrupted, Failed)
 """If there are several causes to stop, a later one in this list replaces an earlier one."""

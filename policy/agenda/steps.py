@@ -10,7 +10,7 @@ from copyhold.apis.values import value_class
 from copyhold.policy.agenda.batching import LANES, next_batch
 from copyhold.policy.agenda.results import Batch, Entangled, Planned, StepResult, Stop
 from copyhold.policy.agenda.state import Agenda, Backlog, Extent, Phase, after
-from copyhold.policy.plan.decide import Decision
+from copyhold.policy.plan.decision import Decision
 
 _WIDER = {
     Extent.REQUESTED: Extent.ALL_IN_BATCHES,

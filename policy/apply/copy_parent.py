@@ -19,7 +19,8 @@ from copyhold.policy.apply.copy_canary import with_canaries, without_canaries
 from copyhold.policy.apply.copy_namespaces import NamespaceFlags, with_namespaces
 from copyhold.policy.apply.field_managers import after_apply
 from copyhold.policy.kube.label_selectors import label_selector
-from copyhold.policy.plan.decide import Item, Owner, decide
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.decision import Item, Owner
 from copyhold.policy.ssa.payload import LAST_APPLIED
 
 ALL_KEYS = "*"

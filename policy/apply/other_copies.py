@@ -9,7 +9,7 @@ from copyhold.apis.problems import Blocked, Invalid
 from copyhold.apis.reasons import Reason
 from copyhold.policy.apply.copy_parent import describe, source_of
 from copyhold.policy.plan.decision import Item
-from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.wording.lists import some
 
 Copiers = Mapping[str, tuple[Parent, Query]]
 """The parents that only copy a source, and that source, by the UID of the parent."""

@@ -4,10 +4,10 @@ from copyhold.apis.intent import Creation
 from copyhold.apis.meta import Manifest
 from copyhold.apis.reasons import Reason
 from copyhold.policy.capsule.replications import from_replication, replication_marks
+from copyhold.policy.plan.conflicts import repeated_conflict
 from copyhold.policy.plan.decision import Decision, Owner, Verb
 from copyhold.policy.plan.hooks import PlanHooks
 from copyhold.policy.plan.rules import SKIPPED
-from copyhold.policy.plan.writing.conflicts import repeated_conflict
 from copyhold.policy.ssa.field_sets import Fields
 from copyhold.policy.ssa.ownership import Live
 from copyhold.policy.ssa.transfer import Transfer

@@ -6,10 +6,10 @@ from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Key, Ref
 from copyhold.apis.reasons import Reason
 from copyhold.policy.findings.finding import Finding, Places, Urgency
-from copyhold.policy.plan.messages.failures import counted, some
-from copyhold.policy.plan.ownership.restore import was_restored
-from copyhold.policy.removal.abandoned import AbandonedObject
-from copyhold.policy.removal.cleanup import explain_command, release_command
+from copyhold.policy.plan.postponing.restore import was_restored
+from copyhold.policy.prune.abandoned import AbandonedObject
+from copyhold.policy.prune.cleanup import explain_command, release_command
+from copyhold.policy.wording.lists import counted, some
 
 _LISTED = 50
 

@@ -7,8 +7,8 @@ from copyhold.apis.meta import ACCOUNTS_NAMESPACE, Manifest
 from copyhold.apis.reasons import Reason
 from copyhold.policy.account import Accounts, move_remedy, named_account
 from copyhold.policy.findings.finding import Finding, Places, Urgency
-from copyhold.policy.plan.messages.failures import some
 from copyhold.policy.rbac.generated import is_generated
+from copyhold.policy.wording.lists import some
 
 RoleBindings = Mapping[str, Sequence[Manifest] | None]
 """The RoleBindings by namespace. None means that the user may not list them."""

@@ -19,15 +19,15 @@ from copyhold.policy.findings.lost_templates import Loss, lost_template_notes
 from copyhold.policy.kube.contents import has_data
 from copyhold.policy.permits.phases.schedule import is_finished
 from copyhold.policy.permits.templates.durations import longest_duration
-from copyhold.policy.plan.messages.failures import some
 from copyhold.policy.platforms import Preset
+from copyhold.policy.prune.reserved import Reservations
 from copyhold.policy.rbac.generated import has_roles
 from copyhold.policy.rbac.own_account import lacks_account, line_to_add
-from copyhold.policy.removal.reserved import Reservations
 from copyhold.policy.stakater.plain_values import refusal, unchecked_parameters
 from copyhold.policy.stakater.v2sources import check_same_tenant
 from copyhold.policy.stakater.v2targets import check_confined
 from copyhold.policy.tenancy import Tenancy, labels_of
+from copyhold.policy.wording.lists import some
 
 REASON = "BeforeUpgrade"
 

@@ -16,8 +16,8 @@ from copyhold.policy.findings.finding import UNREADABLE
 from copyhold.policy.findings.places import ListedTargets, namespaces_of
 from copyhold.policy.kube.conditions import ready_of
 from copyhold.policy.overview.states import State, parent_standing, state_of, unit_standings
-from copyhold.policy.plan.messages.failures import counted, some
 from copyhold.policy.tenancy import BY_NAMESPACE, WITH_TENANTS, Tenancy
+from copyhold.policy.wording.lists import counted, some
 
 _OF_SOME_UNITS = frozenset({Reason.FAILED, Reason.UNHEALTHY, Reason.PROGRESSING, Reason.ROLLOUT_HALTED, Reason.PRUNE_BLOCKED})
 """With any other reason, a parent that is not Ready applies nothing."""

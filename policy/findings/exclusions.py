@@ -6,8 +6,8 @@ from fnmatch import fnmatchcase
 from copyhold.apis.intent import Group, Intent, Query, ScopeKind
 from copyhold.apis.meta import Key, Manifest, Ref, split_api_version
 from copyhold.apis.selector import Requirement, Selector
-from copyhold.policy.plan.messages.failures import some
 from copyhold.policy.tenancy import WITH_TENANTS, Tenancy, exact_names, how_to_join, labels_of, needs_exact_name, terminating
+from copyhold.policy.wording.lists import some
 
 _NO_SELECTOR = Selector()
 

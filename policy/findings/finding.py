@@ -8,7 +8,7 @@ from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Manifest
 from copyhold.apis.values import value_class
 from copyhold.policy.kube.timestamps import parse_time
-from copyhold.policy.plan.messages.parts import Failure
+from copyhold.policy.report.failure_parts import Failure
 
 GRACE = timedelta(minutes=1)
 """How long the controller may take to react before that is a finding."""

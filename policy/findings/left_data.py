@@ -5,9 +5,9 @@ from collections.abc import Iterable, Iterator
 from copyhold.apis.meta import Key
 from copyhold.apis.reasons import Reason
 from copyhold.policy.findings.finding import Action, Finding, Places, Urgency
-from copyhold.policy.plan.messages.failures import counted, some
-from copyhold.policy.removal.confirmations import confirm_command
-from copyhold.policy.removal.left_data import LeftObject
+from copyhold.policy.prune.confirmations import confirm_command
+from copyhold.policy.prune.left_data import LeftObject
+from copyhold.policy.wording.lists import counted, some
 
 _LISTED = 50
 

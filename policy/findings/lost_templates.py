@@ -10,7 +10,7 @@ from copyhold.apis.kind import Parent
 from copyhold.apis.meta import OFFER, Manifest, text_at
 from copyhold.policy.account import AUTHENTICATED, groups_of
 from copyhold.policy.permits.approval.requester import APPROVE, REQUEST, Permission, Standing, binders_of, bindings_of
-from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.wording.lists import some
 
 _ROLES = {REQUEST: "copyhold-permit-requester", APPROVE: "copyhold-permit-reviewer"}
 _NO_OFFER = {"kind": TemplateKind.LOCAL, "name": ""}

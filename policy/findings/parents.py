@@ -25,10 +25,10 @@ from copyhold.policy.kube.conditions import ready_of
 from copyhold.policy.kube.contents import is_binding
 from copyhold.policy.kube.timestamps import parse_time
 from copyhold.policy.overview.states import State, state_of, unit_standings
-from copyhold.policy.plan.messages.failures import some
-from copyhold.policy.plan.messages.parts import NEED_CONFIRMATION, failures_in
-from copyhold.policy.removal.confirmations import confirm_command
+from copyhold.policy.prune.confirmations import confirm_command
+from copyhold.policy.report.failure_parts import NEED_CONFIRMATION, failures_in
 from copyhold.policy.rollout.progress import Phase, Progress
+from copyhold.policy.wording.lists import some
 
 SLOW = timedelta(minutes=15)
 """Work that lasts longer is a failure, as in the alert CopyholdParentNotReady."""

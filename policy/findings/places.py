@@ -8,9 +8,9 @@ from copyhold.apis.kind import Parent
 from copyhold.apis.problems import Blocked
 from copyhold.apis.record import Record
 from copyhold.policy.findings.finding import Places
-from copyhold.policy.inventory.items import records_of
-from copyhold.policy.inventory.writes import MAX_FAILED_ITEMS
-from copyhold.policy.removal.containers import NAMESPACE
+from copyhold.policy.prune.containers import NAMESPACE
+from copyhold.policy.state.items import records_of
+from copyhold.policy.state.writes import MAX_FAILED_ITEMS
 
 
 class ListedTargets:

@@ -12,7 +12,7 @@ from copyhold.policy.findings.finding import GRACE, Action, Finding, Urgency, ch
 from copyhold.policy.findings.places import ListedTargets
 from copyhold.policy.health.rules import is_awaited
 from copyhold.policy.kube.conditions import ready_of
-from copyhold.policy.plan.messages.parts import failures_in
+from copyhold.policy.report.failure_parts import failures_in
 from copyhold.policy.rollout.advance import wave_deadline
 from copyhold.policy.rollout.progress import Phase, Progress, Requests, WaitingFor
 from copyhold.policy.rollout.steering import command, obstacle

@@ -9,10 +9,10 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
 from copyhold.apis.values import value_class
 from copyhold.policy.kube.contents import Stake, has_data, has_values, is_stateless, stake_of
+from copyhold.policy.prune.confirmations import waiting_digest
+from copyhold.policy.prune.containers import is_container
+from copyhold.policy.prune.left_data import LeftObject, left_digest
 from copyhold.policy.record_index import RecordIndex
-from copyhold.policy.removal.confirmations import waiting_digest
-from copyhold.policy.removal.containers import is_container
-from copyhold.policy.removal.left_data import LeftObject, left_digest
 
 _CAUSES = {
     Reason.PRUNE_BLOCKED: "These removals exceed the delete budget.",

@@ -12,7 +12,7 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
 from copyhold.policy.overview.names import Alarm, Name
 from copyhold.policy.overview.states import State, parent_standing, state_of, unit_standings
-from copyhold.policy.removal.containers import NAMESPACE
+from copyhold.policy.prune.containers import NAMESPACE
 from copyhold.policy.rollout.progress import Phase, Progress
 from copyhold.policy.tenancy import Tenancy, select, serves
 

@@ -6,7 +6,7 @@ from copyhold.apis.instance_keys import OUTPUT_FINALIZER
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import PARENT_PREFIX, PROTECTED, Key, Manifest
 from copyhold.policy.kube.velero import restore_advice
-from copyhold.policy.removal.cleanup import release_command
+from copyhold.policy.prune.cleanup import release_command
 from copyhold.policy.ssa.origin import origins
 from copyhold.policy.ssa.ownership import is_library, summarize
 

@@ -9,8 +9,8 @@ from copyhold.policy.kube.timestamps import parse_time
 from copyhold.policy.permits.phases.extension import OVERLAP
 from copyhold.policy.permits.succession import grants_access, in_one_chain
 from copyhold.policy.plan.decision import Decision
-from copyhold.policy.plan.ownership.peers import Proof
 from copyhold.policy.plan.ownership.ranking import ParentOf
+from copyhold.policy.plan.peers import Proof
 
 
 def ending_before(decision: Decision, permit: Parent, parent_of: ParentOf, now: datetime) -> list[Parent]:

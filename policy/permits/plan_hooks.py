@@ -6,8 +6,8 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
 from copyhold.policy.plan.decision import Decision, Item, Owner, Verb
 from copyhold.policy.plan.hooks import PlanHooks
-from copyhold.policy.plan.ownership.peers import Proof
 from copyhold.policy.plan.ownership.provenance import is_managed, without_unproven
+from copyhold.policy.plan.peers import Proof
 from copyhold.policy.plan.rules import delete
 from copyhold.policy.ssa.ownership import Live
 

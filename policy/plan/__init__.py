@@ -1,1 +1,1 @@
-"""Chooses one verb and one reason for each target, and orders the writes."""
+"""The stage "plan": chooses one verb and one reason for each target, and orders the writes. `decide.py` has the table."""

@@ -14,7 +14,7 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import PendingChange, Record
 from copyhold.policy.health.rules import needs_check
 from copyhold.policy.kube.contents import has_data
-from copyhold.policy.plan.decide import PRUNES, Decision
+from copyhold.policy.plan.decision import PRUNES, Decision
 from copyhold.policy.plan.order import Plan
 from copyhold.policy.record_index import RecordIndex
 from copyhold.policy.ssa.payload import Desired

@@ -1,7 +1,7 @@
 """The decision table, which maps a target to a verb and a reason.
 
 `ownership/relation.py` defines the rows, and `rules.py` the cells. A kind of parent can amend the result (`hooks.py`).
-`policy/removal/gates.py` may delay any pruning.
+`policy/prune/gates.py` may delay any pruning.
 """
 
 from collections.abc import Callable, Mapping
@@ -11,12 +11,12 @@ from typing import NamedTuple
 from copyhold.apis.intent import Creation
 from copyhold.apis.problems import Problem
 from copyhold.apis.reasons import Reason
-from copyhold.policy.plan.decision import PRUNES, WRITES, Decision, Item, Owner, Verb
+from copyhold.policy.plan.decision import Decision, Item, Owner, Verb
 from copyhold.policy.plan.hooks import hooks_of
-from copyhold.policy.plan.messages.remedies import being_deleted
 from copyhold.policy.plan.ownership.precedence import unless_locked
 from copyhold.policy.plan.ownership.provenance import is_managed, restored_origin
 from copyhold.policy.plan.ownership.relation import Relation, relation_of
+from copyhold.policy.plan.remedies import being_deleted
 from copyhold.policy.plan.rules import (
     adopt,
     create,
@@ -36,8 +36,6 @@ from copyhold.policy.plan.rules import (
     update_metadata,
     update_or_evict,
 )
-
-__all__ = ["PRUNES", "TABLE", "WRITES", "Decision", "Item", "Owner", "Row", "Verb", "column_of", "decide"]
 
 Rule = Callable[[Item, Owner], Decision]
 

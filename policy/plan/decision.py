@@ -10,7 +10,7 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
 from copyhold.apis.traits import Traits, traits_of
 from copyhold.apis.values import value_class
-from copyhold.policy.plan.ownership.peers import Peer, Precedence, Proof
+from copyhold.policy.plan.peers import Peer, Precedence, Proof
 from copyhold.policy.ssa.origin import Origin
 from copyhold.policy.ssa.ownership import Holding, Live, field_manager, is_library
 from copyhold.policy.ssa.payload import Desired

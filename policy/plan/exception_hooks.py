@@ -2,15 +2,14 @@
 
 from collections.abc import Iterable
 from datetime import datetime
-from functools import cache
-from pkgutil import resolve_name
 from typing import NamedTuple
 
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.traits import wired
+from copyhold.policy.plan.apply_body import PreparedApply
 from copyhold.policy.plan.decision import Decision, Item, Owner
 from copyhold.policy.plan.ownership.ranking import ParentOf
-from copyhold.policy.plan.writing.apply_body import PreparedApply
 
 
 class RecordPatch(NamedTuple):
@@ -21,7 +20,7 @@ class RecordPatch(NamedTuple):
 
 
 class ExceptionHooks:
-    """The rules of a kind that takes no part. Another kind names its subclass in `Traits.exception_hooks`."""
+    """The rules of a kind that takes no part. `copyhold/_wiring.py` names the subclass of another kind."""
 
     def with_overrides(self, item: Item, parent: Parent, parent_of: ParentOf, now: datetime) -> Item:
         """The item with the exceptions that concern the parent. Its object has other parents, which may be deleted."""
@@ -52,11 +51,6 @@ def with_overrides(item: Item, parent: Parent, parent_of: ParentOf, now: datetim
 
 
 def exception_hooks_of(parent: Parent | Owner) -> ExceptionHooks:
-    """The hooks of a parent. They are loaded at their first use."""
-    return _load(parent.traits.exception_hooks)
-
-
-@cache
-def _load(name: str) -> ExceptionHooks:
-    hooks: ExceptionHooks = resolve_name(name)()
+    """The hooks of a parent."""
+    hooks: ExceptionHooks = wired("exception_hooks", parent.traits.variant)
     return hooks

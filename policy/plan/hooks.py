@@ -1,24 +1,20 @@
 """The points at which a kind of parent changes the planner's rules. The planner imports none of these kinds."""
 
-from functools import cache
-from pkgutil import resolve_name
-
 from copyhold.apis.kind import Kind, Parent
 from copyhold.apis.meta import Key, Manifest
 from copyhold.apis.record import Record
+from copyhold.apis.traits import Variant, wired
+from copyhold.policy.plan.apply_body import Draft
 from copyhold.policy.plan.decision import Decision, Owner
 from copyhold.policy.plan.ownership.provenance import without_unproven
-from copyhold.policy.plan.writing.apply_body import Draft
 from copyhold.policy.ssa.field_sets import Fields
 from copyhold.policy.ssa.ownership import Live
 from copyhold.policy.ssa.payload import Desired
 from copyhold.policy.ssa.transfer import Transfer
 
-_HAND_OVER = "copyhold.policy.capsule.plan_hooks:HandOverHooks"
-
 
 class PlanHooks:
-    """The rules of TenantResource and GlobalTenantResource. Another kind names its subclass in `Traits.plan_hooks`."""
+    """The rules of TenantResource and GlobalTenantResource. `copyhold/_wiring.py` names the subclass of another kind."""
 
     def without_unproven(self, live: Live, key: Key, record: Record | None, parent: Parent) -> Live:
         """The object without the parent's holding, if a user may have forged it."""
@@ -50,16 +46,12 @@ class PlanHooks:
 
 
 def hooks_of(owner: Owner) -> PlanHooks:
-    """The hooks of a parent. They are loaded at their first use, so no caller can forget to register them."""
-    return _load(_HAND_OVER if owner.predecessor else owner.traits.plan_hooks)
+    """The hooks of a parent."""
+    hooks: PlanHooks = wired("plan_hooks", Variant.SUCCESSOR if owner.predecessor else owner.traits.variant)
+    return hooks
 
 
 def hooks_of_kind(kind: Kind) -> PlanHooks:
-    """The hooks for the stage "observe", which has no `Owner`."""
-    return _load(kind.traits.plan_hooks)
-
-
-@cache
-def _load(name: str) -> PlanHooks:
-    hooks: PlanHooks = resolve_name(name)()
+    """The hooks for reading the live targets, when there is no `Owner` yet."""
+    hooks: PlanHooks = wired("plan_hooks", kind.traits.variant)
     return hooks

@@ -1,17 +1,12 @@
-"""Merges duplicate targets, and sorts a parent's decisions into the order in which they are executed."""
+"""Sorts a parent's decisions into the order in which they are executed."""
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from copyhold.apis.advice import advised
-from copyhold.apis.meta import RBAC, Key, Manifest
-from copyhold.apis.problems import Invalid
+from copyhold.apis.meta import RBAC, Key
 from copyhold.apis.reasons import Reason
-from copyhold.apis.record import SHARED
-from copyhold.policy.plan.decide import PRUNES, Decision, Owner, Verb
-from copyhold.policy.plan.ownership.selected_names import added_by_selection
-from copyhold.policy.ssa.payload import Desired, digest_of, has_value_at, merge
+from copyhold.policy.plan.decision import PRUNES, Decision, Owner, Verb
 
 # Kinds that others depend on are applied first. The order within a rank does not matter.
 RANKS: dict[tuple[str, str], int] = {
@@ -98,89 +93,3 @@ def held_back(decisions: Iterable[Decision], message: str) -> tuple[Decision, ..
         replace(decision, verb=Verb.SKIP, reason=Reason.PRUNE_BLOCKED, message=message) if decision.verb in PRUNES else decision
         for decision in decisions
     )
-
-
-def distinct(targets: Iterable[Desired]) -> tuple[dict[Key, Desired], dict[Key, Invalid]]:
-    """Merge renderings of the same target. If a field, the policy or the version differs, return an error naming both sources."""
-    renderings: dict[Key, list[Desired]] = {}
-    for target in targets:
-        renderings.setdefault(target.key, []).append(target)
-    chosen: dict[Key, Desired] = {}
-    clashes: dict[Key, Invalid] = {}
-    for key, several in renderings.items():
-        try:
-            chosen[key] = _merge_renderings(several) if len(several) > 1 else several[0]
-        except Invalid as problem:
-            clashes[key] = problem
-    return chosen, clashes
-
-
-def _merge_renderings(renderings: Sequence[Desired]) -> Desired:
-    """Merge all renderings of one target. The digest does not depend on their order, so reordering sources changes nothing."""
-    renderings = _without_indirect_copies(renderings)
-    merged = renderings[0]
-    for other in renderings[1:]:
-        manifest, clash = _merge_manifests(merged, other)
-        if clash:
-            raise Invalid(Reason.DUPLICATE_TARGET, _duplicate_message(merged, other, clash))
-        write_options = replace(
-            merged.write_options,
-            secret=merged.write_options.secret or other.write_options.secret,
-            ignore=_ignored_by_all(merged, other),
-            varies=merged.write_options.varies or other.write_options.varies,
-        )
-        merged = replace(
-            merged,
-            manifest=manifest,
-            sources=tuple(dict.fromkeys(merged.sources + other.sources)),
-            groups=tuple(dict.fromkeys(merged.groups + other.groups)),
-            nulls=tuple(dict.fromkeys(merged.nulls + other.nulls)),
-            write_options=write_options,
-            selected=merged.selected or other.selected,
-            lineage=merged.lineage.joined(other.lineage),
-        )
-    if len({rendering.unit for rendering in renderings}) > 1:
-        tenant = merged.tenant if len({rendering.tenant for rendering in renderings}) == 1 else ""
-        merged = replace(merged, unit=SHARED, tenant=tenant)
-    digests = sorted({rendering.digest for rendering in renderings})
-    return merged if len(digests) == 1 else replace(merged, digest=digest_of(digests))
-
-
-def _without_indirect_copies(renderings: Sequence[Desired]) -> Sequence[Desired]:
-    """Drop the copies of copies whose original is copied there directly, under the same policy."""
-    copies = [rendering for rendering in renderings if rendering.lineage.is_copy]
-
-    def is_detour(one: Desired) -> bool:
-        return any(one.policy == other.policy and one.lineage.is_detour_of(other.lineage) for other in copies)
-
-    return [rendering for rendering in renderings if not is_detour(rendering)] or renderings
-
-
-def _ignored_by_all(first: Desired, second: Desired) -> tuple[str, ...]:
-    """A path is ignored only if both renderings ignore it. A target can therefore set a field that a copy leaves out."""
-    return tuple(path for path in first.write_options.ignore if path in second.write_options.ignore)
-
-
-def _merge_manifests(first: Desired, second: Desired) -> tuple[Manifest, str]:
-    """The merged manifest, and what differs between the two renderings. That is "" if they can be merged."""
-    if first.ref != second.ref:
-        return first.manifest, "apiVersion"
-    if first.policy != second.policy:
-        return first.manifest, "policy"
-    if replace(first.write_options, secret=False, ignore=()) != replace(second.write_options, secret=False, ignore=()):
-        return first.manifest, "their write options"
-    if first.digest == second.digest:
-        return first.manifest, ""
-    merged, clash = merge(first.manifest, second.manifest)
-    clash = clash or added_by_selection(first, second)
-    null_with_value = next((path for path in (*first.nulls, *second.nulls) if has_value_at(merged, path)), None)
-    return merged, clash or (".".join(null_with_value) if null_with_value else "")
-
-
-def _duplicate_message(first: Desired, second: Desired, clash: str) -> str:
-    here = ", ".join(first.sources)
-    there = ", ".join(second.sources)
-    if first.unit != second.unit:  # one source can be rendered twice, so name the units to tell the two apart
-        here = f"{here} for {first.unit}"
-        there = f"{there} for {second.unit}"
-    return advised(f"{first.ref} is rendered by {here} and by {there}, which differ in {clash}", "rename one, or make them equal")

@@ -5,13 +5,13 @@ from dataclasses import replace
 from copyhold.apis.intent import Deletion
 from copyhold.apis.reasons import Reason
 from copyhold.policy.kube.cluster_objects import belongs_to_cluster
+from copyhold.policy.plan.comparison import OLD_KEYS, compare, metadata_differs
+from copyhold.policy.plan.conflicts import repeated_conflict
 from copyhold.policy.plan.decision import Decision, Item, Owner, Verb
-from copyhold.policy.plan.messages.remedies import NOT_SHARED, NOT_TAKEN, being_deleted, edited, foreign, left_behind, of_tenant
 from copyhold.policy.plan.ownership.precedence import evicts
 from copyhold.policy.plan.ownership.provenance import deleted_parents, is_managed, restored_origin, was_created
 from copyhold.policy.plan.ownership.relocking import accepting_annotations
-from copyhold.policy.plan.writing.comparison import OLD_KEYS, compare, metadata_differs
-from copyhold.policy.plan.writing.conflicts import repeated_conflict
+from copyhold.policy.plan.remedies import NOT_SHARED, NOT_TAKEN, being_deleted, edited, foreign, left_behind, of_tenant
 from copyhold.policy.ssa.origin import LOCAL_TITLE
 from copyhold.policy.ssa.ownership import Live
 from copyhold.policy.ssa.payload import Desired

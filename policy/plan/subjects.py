@@ -10,9 +10,9 @@ from copyhold.apis.meta import Key, Manifest, text_at
 from copyhold.apis.record import Record
 from copyhold.apis.values import value_class
 from copyhold.policy.kube.contents import is_binding
+from copyhold.policy.plan.apply_body import has_merged
 from copyhold.policy.plan.decision import Decision, Owner
-from copyhold.policy.plan.for_each.items import may_replace
-from copyhold.policy.plan.writing.write_options import has_merged
+from copyhold.policy.render.items import may_replace
 from copyhold.policy.ssa.entries import below, entries_of, pinned
 from copyhold.policy.ssa.merge_lists import Member, own_entries
 from copyhold.policy.ssa.ownership import MANAGER_PREFIX, entry_of, extract, observe

@@ -17,11 +17,11 @@ from copyhold.apis.record import Record
 from copyhold.apis.values import value_class
 from copyhold.policy.kube.jobs import JOB
 from copyhold.policy.kube.lists import is_list
-from copyhold.policy.plan.bind_roles import BIND_ROLES
-from copyhold.policy.plan.messages.failures import some
 from copyhold.policy.rbac.permissions import BINDINGS, PRUNING, ROLES, WRITE, GroupKind, Permission
 from copyhold.policy.rbac.placeholders import UNKNOWN, is_fixed, placeholder
+from copyhold.policy.render.bind_roles import BIND_ROLES
 from copyhold.policy.tenancy import fixed_names
+from copyhold.policy.wording.lists import some
 
 EVERYWHERE = ("",)
 """The namespaces of a parent that can reach any namespace."""

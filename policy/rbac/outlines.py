@@ -8,10 +8,10 @@ from copyhold.apis.copyhold.resourcepermittemplate import ResourcePermitTemplate
 from copyhold.apis.intent import Group, Identity, Intent
 from copyhold.apis.meta import Manifest
 from copyhold.apis.record import Record
-from copyhold.policy.plan.messages.failures import some
 from copyhold.policy.rbac.needs import EVERYWHERE, Outline
 from copyhold.policy.rbac.placeholders import placeholder
 from copyhold.policy.tenancy import BY_NAMESPACE, SYSTEM_PREFIX, Tenancy, fixed_names
+from copyhold.policy.wording.lists import some
 
 
 def of_parent(intent: Intent, world: Tenancy, records: tuple[Record, ...]) -> tuple[Outline, list[str]]:

@@ -10,10 +10,10 @@ from copyhold.apis.intent import Identity
 from copyhold.apis.meta import GROUP, Key, Manifest, text_at
 from copyhold.apis.record import Record
 from copyhold.policy.plan.changes import withdrawal
-from copyhold.policy.plan.messages.failures import some
 from copyhold.policy.rbac.generated import FINALIZER, PRUNE, split_name
 from copyhold.policy.rbac.permissions import Permission, annotated, binding, by_namespace, rbac_object, rules
 from copyhold.policy.ssa.payload import digest_of
+from copyhold.policy.wording.lists import some
 
 PRUNE_ROLE = f"{GROUP}/prune-role"
 """The annotation in which the binding of a Role names its current prune role."""

@@ -5,9 +5,9 @@ from typing import NamedTuple
 
 from copyhold.apis.intent import Pace
 from copyhold.apis.meta import Manifest, Ref
-from copyhold.policy.plan.messages.failures import counted, some
 from copyhold.policy.restart.workloads import SELECTOR, command, is_labelled, runs_pods
 from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.wording.lists import counted, some
 
 
 class Use(NamedTuple):

@@ -10,10 +10,10 @@ from copyhold.apis.meta import Key, Manifest, Ref
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
 from copyhold.policy.health.rules import Health, judge
-from copyhold.policy.plan.messages.failures import some
-from copyhold.policy.plan.records import failed
 from copyhold.policy.restart.workloads import never_rolls, tests_data, title, why_held
 from copyhold.policy.ssa.payload import Desired, digest_of
+from copyhold.policy.state.records import failed
+from copyhold.policy.wording.lists import some
 
 _REPORTED = (Reason.PROGRESSING, Reason.UNHEALTHY, Reason.RESTART_PENDING)
 

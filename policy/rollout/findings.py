@@ -12,10 +12,10 @@ from copyhold.apis.meta import Key
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED, Record
 from copyhold.policy.health.rules import needs_check
-from copyhold.policy.plan.decide import Decision
-from copyhold.policy.plan.groups import CurrentGroups, digest_input, group_refs
+from copyhold.policy.plan.decision import Decision
 from copyhold.policy.plan.order import Plan
 from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.render.groups import CurrentGroups, digest_input, group_refs
 from copyhold.policy.rollout.baseline import ABSENT, all_revert, has_changed, is_revert, newcomers
 from copyhold.policy.rollout.halt import SAMPLE, WITHDRAWN, Failure, Halt, HaltingTargets, Rendered, Target, halt_of
 from copyhold.policy.rollout.progress import Phase, Progress

@@ -6,10 +6,10 @@ from datetime import datetime
 
 from copyhold.policy.kube.conditions import cut
 from copyhold.policy.kube.timestamps import format_time
-from copyhold.policy.plan.messages.failures import some
 from copyhold.policy.rollout.progress import Phase, Progress
 from copyhold.policy.rollout.sections import HistoryEntry
 from copyhold.policy.ssa.payload import digest_of
+from copyhold.policy.wording.lists import some
 
 MAX_ENTRIES = 5
 MAX_SOURCES = 50  # the change of a further source is listed without its name

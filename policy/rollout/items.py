@@ -12,8 +12,9 @@ from copyhold.apis.meta import Key
 from copyhold.apis.parts import is_part, is_several, is_shared_with_spec, split_part
 from copyhold.apis.parts import part as part_name
 from copyhold.apis.record import SHARED, Record
-from copyhold.policy.plan.for_each.item_edits import ItemDigest, ItemDigests, by_part, is_outdated
+from copyhold.policy.plan.for_each.item_edits import by_part, is_outdated
 from copyhold.policy.plan.for_each.part_index import PartIndex
+from copyhold.policy.render.item_digests import ItemDigest, ItemDigests
 from copyhold.policy.ssa.payload import Desired, digest_of
 
 MAX_DIGESTS = 2000

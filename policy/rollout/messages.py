@@ -6,11 +6,11 @@ from copyhold.apis.kind import Parent
 from copyhold.apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT, RESUME_ROLLOUT
 from copyhold.apis.reasons import Reason
 from copyhold.apis.seen import MISSING_TARGET
-from copyhold.policy.plan.messages.failures import counted, some
 from copyhold.policy.record_index import RecordIndex
 from copyhold.policy.rollout.advance import SETTLE
 from copyhold.policy.rollout.progress import Phase, Progress, Requests, WaitingFor
 from copyhold.policy.rollout.steering import command
+from copyhold.policy.wording.lists import counted, some
 
 MAX_NAMES = 10
 """The maximum number of targets that a message names."""

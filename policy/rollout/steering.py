@@ -10,8 +10,8 @@ from copyhold.apis.problems import Blocked
 from copyhold.apis.reasons import Reason
 from copyhold.apis.values import value_class
 from copyhold.policy.kube.conditions import ready_of
-from copyhold.policy.plan.messages.failures import counted, some
 from copyhold.policy.rollout.progress import Phase, Progress, Requests, WaitingFor
+from copyhold.policy.wording.lists import counted, some
 
 _NOT_BLOCKING = (Reason.FAILED, Reason.UNHEALTHY, Reason.PRUNE_BLOCKED, Reason.ROLLOUT_HALTED)
 _UNOBSERVED = "the controller has not observed the latest change: check that it runs, and run this command again"

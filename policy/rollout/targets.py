@@ -12,15 +12,16 @@ from copyhold.apis.seen import MISSING_TARGET
 from copyhold.apis.values import value_class
 from copyhold.policy.kube.contents import grants_access
 from copyhold.policy.plan.changes import is_replaced, withdrawal
-from copyhold.policy.plan.decide import PRUNES, Decision, Owner, Verb
-from copyhold.policy.plan.for_each.item_edits import ItemDigest, is_item_secret
-from copyhold.policy.plan.groups import CurrentGroups
-from copyhold.policy.plan.records import first_record, with_current_producer
+from copyhold.policy.plan.decision import PRUNES, Decision, Owner, Verb
+from copyhold.policy.plan.for_each.item_edits import is_item_secret
 from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.render.groups import CurrentGroups
+from copyhold.policy.render.item_digests import ItemDigest
 from copyhold.policy.rollout.advance import Unready
 from copyhold.policy.rollout.progress import Progress
 from copyhold.policy.ssa.ownership import Live
 from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.state.records import first_record, with_current_producer
 
 _PRUNED = frozenset({Reason.ABSENT, Reason.REPLACED, Reason.TERMINATING, Reason.DELETING})
 

@@ -5,8 +5,8 @@ from collections.abc import Iterable, Iterator
 
 from copyhold.apis.intent import Group, Intent, Pace
 from copyhold.apis.meta import Key, Manifest
-from copyhold.policy.plan.messages.failures import some
 from copyhold.policy.plan.order import Plan
+from copyhold.policy.wording.lists import some
 
 WORKLOADS = ("DaemonSet", "Deployment", "ReplicaSet", "StatefulSet")
 

@@ -4,11 +4,11 @@ from copyhold.apis.instance_keys import DELETION_POLICY
 from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Stale
 from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.apply_body import Draft
 from copyhold.policy.plan.decision import PRUNES, Decision, Item, Owner, Verb
 from copyhold.policy.plan.hooks import PlanHooks
 from copyhold.policy.plan.ownership.provenance import is_managed, was_created
 from copyhold.policy.plan.rules import forget
-from copyhold.policy.plan.writing.apply_body import Draft
 from copyhold.policy.ssa.origin import Origin
 from copyhold.policy.ssa.ownership import Live, field_manager, observe
 from copyhold.policy.ssa.payload import Desired

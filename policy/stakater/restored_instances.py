@@ -11,8 +11,8 @@ from copyhold.apis.instance_keys import INSTANCE_REF
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import ORIGIN_PREFIX, PARENT_PREFIX, Manifest
 from copyhold.apis.record import Record
-from copyhold.policy.plan.decide import Item
-from copyhold.policy.plan.ownership.restore import VELERO_LABEL, age, is_restored, was_restored
+from copyhold.policy.plan.decision import Item
+from copyhold.policy.plan.postponing.restore import VELERO_LABEL, age, is_restored, was_restored
 from copyhold.policy.ssa.origin import Origin
 from copyhold.policy.ssa.ownership import Live, observe
 

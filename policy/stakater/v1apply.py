@@ -20,13 +20,13 @@ from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Blocked
 from copyhold.apis.reasons import Reason
 from copyhold.policy.kube.contents import grants_access
-from copyhold.policy.plan.decide import Decision, Owner
-from copyhold.policy.plan.writing.apply_body import Draft
-from copyhold.policy.plan.writing.write_options import as_sole_owner, merge_maps, without, without_added_metadata
+from copyhold.policy.plan.apply_body import Draft
+from copyhold.policy.plan.decision import Decision, Owner
 from copyhold.policy.ssa.dropped import data_fields
 from copyhold.policy.ssa.entries import entries_patch
 from copyhold.policy.ssa.ownership import controller_of, entry_of, extract, field_manager, pointer, without_owner
 from copyhold.policy.ssa.payload import Desired, is_mark
+from copyhold.policy.write.write_options import as_sole_owner, merge_maps, without, without_added_metadata
 
 
 def draft_apply(decision: Decision, desired: Desired, owner: Owner, found: Manifest) -> Draft:

@@ -14,7 +14,7 @@ from dataclasses import replace
 
 from copyhold.apis.kind import Parent
 from copyhold.apis.reasons import Reason
-from copyhold.policy.plan.decide import Decision, Item, Verb
+from copyhold.policy.plan.decision import Decision, Item, Verb
 from copyhold.policy.plan.deletion import ORPHANING
 
 

@@ -7,7 +7,7 @@ from itertools import islice
 from copyhold.apis.meta import Key, Ref
 from copyhold.apis.problems import Invalid
 from copyhold.apis.reasons import Reason
-from copyhold.policy.plan.sources.feedback import Screened
+from copyhold.policy.plan.feedback import Screened
 from copyhold.policy.ssa.lineage import MAX_INHERITED, NO_LINEAGE, Lineage, as_merged, object_id
 
 

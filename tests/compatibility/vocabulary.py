@@ -19,7 +19,7 @@ from tests.compatibility.surface import flags
 
 REASONS = {
     "common": ("apis/reasons.py",),
-    "parent": ("manager/reconcile/reporting/status.py", "policy/rollout/progress.py"),
+    "parent": ("manager/reconcile/report/status.py", "policy/rollout/progress.py"),
     "plan": ("policy/plan/decision.py", "manager/client/inspect/plan_report.py"),
     "permit": ("policy/permits/reasons.py", "manager/permits/controller/activate.py", "manager/permits/controller/prepare.py"),
     "permit-status": ("apis/copyhold/permitstatus.py",),

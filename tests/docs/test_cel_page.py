@@ -11,11 +11,11 @@ import yaml
 from copyhold.manager.apimachinery.crd import rules
 from copyhold.manager.apimachinery.policies import policy
 from copyhold.policy import cel
+from copyhold.policy.cel import conditions as apply_condition
 from copyhold.policy.cel import regex, types
 from copyhold.policy.cel.environment import LIMITS, default
 from copyhold.policy.cel.ext.authorizer import AUTHORIZER, COST, Attributes, Authorizer
 from copyhold.policy.cel.values import equal, name_of
-from copyhold.policy.plan.writing import apply_condition
 from tests.support.docs.cel_rows import ROWS, TEXT, Row, blocks
 
 VARIABLES = {"object": types.DYN, "now": types.TIMESTAMP, "authorizer": AUTHORIZER}

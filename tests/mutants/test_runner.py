@@ -5,7 +5,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from copyhold.policy.removal.budget import is_blocked
+from copyhold.policy.prune.budget import is_blocked
 from tests.mutants.patching import REACHED, patched, statement_at, with_probes
 from tests.mutants.scope import ROOT, SCOPE, TESTS, Function, definitions
 from tests.mutants.verdict import catches

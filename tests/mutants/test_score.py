@@ -5,7 +5,7 @@ import sys
 
 import pytest
 
-from copyhold.policy.removal.budget import is_blocked
+from copyhold.policy.prune.budget import is_blocked
 from tests.mutants.patching import REACHED, patched, with_probes
 from tests.mutants.scope import OUTPUT, ROOT, functions
 from tests.support.tether import tethered

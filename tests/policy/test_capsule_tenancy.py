@@ -9,7 +9,7 @@ from copyhold.apis.intent import ScopeKind
 from copyhold.apis.kind import Parent
 from copyhold.apis.problems import Blocked
 from copyhold.apis.selector import Selector
-from copyhold.policy.plan.writing.cordon import cordon
+from copyhold.policy.plan.postponing.cordoned_namespaces import cordon
 from copyhold.policy.stakater.tenants import check_mapping
 from copyhold.policy.tenancy import Tenancy, TenantSource, as_member, select
 from copyhold.policy.tenancy_index import TenancyIndex

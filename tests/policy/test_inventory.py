@@ -17,11 +17,11 @@ from copyhold.apis.problems import Blocked
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
 from copyhold.apis.seen import MISSING_TARGET, ConflictBasis, KeptGeneration, RemovalDigest
-from copyhold.policy.inventory.items import records_of, status_items
-from copyhold.policy.inventory.layout import INLINE, Layout, ShardBy, choose, index_of
-from copyhold.policy.inventory.shards import decode, encode
-from copyhold.policy.inventory.values import MESSAGE, cut
-from copyhold.policy.inventory.writes import MAX_FAILED_ITEMS, StoredInventory, StoredShard, plan_write
+from copyhold.policy.state.items import records_of, status_items
+from copyhold.policy.state.layout import INLINE, Layout, ShardBy, choose, index_of
+from copyhold.policy.state.shards import decode, encode
+from copyhold.policy.state.values import MESSAGE, cut
+from copyhold.policy.state.writes import MAX_FAILED_ITEMS, StoredInventory, StoredShard, plan_write
 
 UID = "6f1de4d2-0b3e-4c3a-9a53-0d8f6a4f0001"
 
@@ -289,7 +289,7 @@ def small() -> Iterator[None]:
     """Small shards give the same layouts with fewer records."""
     with pytest.MonkeyPatch.context() as patch:
         for name, value in (("layout.INLINE", 20), ("layout.SHARD", 100), ("layout.FULL", 200), ("writes.FULL", 200)):
-            patch.setattr(f"copyhold.policy.inventory.{name}", value)
+            patch.setattr(f"copyhold.policy.state.{name}", value)
         yield
 
 

@@ -11,8 +11,8 @@ from copyhold.apis.intent import Creation, Deletion, Pace, Policy, Protection
 from copyhold.apis.meta import Ref
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import PendingChange, Record
-from copyhold.policy.inventory.items import records_of, status_items
-from copyhold.policy.inventory.shards import decode, encode
+from copyhold.policy.state.items import records_of, status_items
+from copyhold.policy.state.shards import decode, encode
 
 TIME = "2026-01-01T00:00:00Z"
 PLAIN = Record(Ref("", "v1", "ConfigMap", "", "a"), "", cluster_scoped=False, unit="", tenant="")

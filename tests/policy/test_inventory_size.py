@@ -7,8 +7,8 @@ import pytest
 from copyhold.apis.meta import Ref
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
-from copyhold.policy.inventory.items import status_items
-from copyhold.policy.inventory.writes import StoredInventory, plan_write, stored_size
+from copyhold.policy.state.items import status_items
+from copyhold.policy.state.writes import StoredInventory, plan_write, stored_size
 
 RECORDS = {
     record.key: record

@@ -8,9 +8,9 @@ from hypothesis import strategies as st
 
 from copyhold.apis.meta import Key
 from copyhold.apis.reasons import Reason
-from copyhold.policy.inventory.layout import Layout, shard_order
-from copyhold.policy.inventory.writes import MAX_PARENT_BYTES, StoredInventory, plan_update, plan_write
 from copyhold.policy.record_index import UNJUDGED_NOTE, RecordIndex
+from copyhold.policy.state.layout import Layout, shard_order
+from copyhold.policy.state.writes import MAX_PARENT_BYTES, StoredInventory, plan_update, plan_write
 from tests.support.build import record, want
 
 PLACES = st.sampled_from(["", "a", "b", "c"])
@@ -53,8 +53,8 @@ def test_each_lookup_equals_a_scan_of_all_records(changes) -> None:
 def test_incremental_update_writes_the_same_as_a_full_comparison(changes) -> None:
     records = RecordIndex({(one := record(want(namespace=f"n{number}"))).key: one for number in range(13)})
     with (
-        patch.multiple("copyhold.policy.inventory.layout", INLINE=2, SHARD=4, FULL=12),
-        patch("copyhold.policy.inventory.writes.FULL", 12),
+        patch.multiple("copyhold.policy.state.layout", INLINE=2, SHARD=4, FULL=12),
+        patch("copyhold.policy.state.writes.FULL", 12),
     ):
         stored, updates = plan_write("uid", StoredInventory(), records).stored, []
         for each in changes:

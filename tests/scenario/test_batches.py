@@ -2,7 +2,7 @@
 
 import pytest
 
-from copyhold.policy.inventory.layout import shard_order
+from copyhold.policy.state.layout import shard_order
 from tests.support.api import eventually, ref
 from tests.support.interleaving import Interleaved
 from tests.support.scenario.batches import observed, role

@@ -1,6 +1,6 @@
 """A target that another client keeps deleting is created again more and more slowly, and the parent reports that."""
 
-from copyhold.policy.plan.writing.backoff import FIGHT_LIMIT
+from copyhold.policy.write.backoff import FIGHT_LIMIT
 from tests.support.contest import delete_until_contested
 from tests.support.stage import Stage, config_map, group
 

@@ -12,7 +12,7 @@ from copyhold.apis.meta import RESUME_ROLLOUT
 from copyhold.apis.problems import Blocked
 from copyhold.apis.reasons import Reason
 from copyhold.policy.findings.parents import parent_findings
-from copyhold.policy.plan.messages.parts import Failure
+from copyhold.policy.report.failure_parts import Failure
 from tests.scenario.removal.manifests import CONFIRM, claim
 from tests.support.api import eventually
 from tests.support.rollouts import CANARY, Rollouts, running, version

@@ -2,7 +2,7 @@
 
 import pytest
 
-from copyhold.manager.reconcile.retries import Retries
+from copyhold.manager.reconcile.state.retries import Retries
 from tests.support.api import eventually
 from tests.support.scenario.chains import copying, deriving, names, parents
 from tests.support.stage import config_map

@@ -81,7 +81,7 @@ def test_the_health_is_read_as_the_service_account(stage):
 
 def test_a_kind_that_cannot_be_watched_is_polled(stage, monkeypatch):
     """By default, the controller may not watch Pods."""
-    monkeypatch.setattr("copyhold.manager.reconcile.applying.health.POLL_PERIOD", 0.05)
+    monkeypatch.setattr("copyhold.manager.reconcile.write.health.POLL_PERIOD", 0.05)
     stage.manager()
     pod = ref("v1", "Pod", "task", stage.home) | {"spec": {"containers": [{"name": "task", "image": "task:1"}]}}
     parent = waiting(stage, pod)
@@ -94,7 +94,7 @@ def test_a_kind_that_cannot_be_watched_is_polled(stage, monkeypatch):
 @pytest.mark.e2e(but="in the status")
 @pytest.mark.parametrize("inline", [200, 1], ids=["in the status", "in TargetRecords"])
 def test_the_status_names_the_kinds_whose_health_is_unknown(stage, monkeypatch, inline):
-    monkeypatch.setattr("copyhold.policy.inventory.layout.INLINE", inline)
+    monkeypatch.setattr("copyhold.policy.state.layout.INLINE", inline)
     served = version("v1", storage=True)
     served["schema"]["openAPIV3Schema"]["x-kubernetes-preserve-unknown-fields"] = True
     install(stage, definition(stage, served))

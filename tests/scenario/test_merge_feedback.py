@@ -3,7 +3,7 @@
 import pytest
 
 from copyhold.apis.meta import LINEAGE_PREFIX
-from copyhold.policy.plan.sources.settling import REWRITES
+from copyhold.policy.plan.postponing.settling import REWRITES
 from copyhold.policy.ssa.lineage import parse_lineage
 from tests.support.api import eventually
 from tests.support.faults import Faulty, kill_before

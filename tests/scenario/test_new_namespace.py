@@ -2,7 +2,7 @@
 
 import pytest
 
-from copyhold.manager.reconcile.planning.plan_context import NO_UNIT
+from copyhold.manager.reconcile.read.plan_context import NO_UNIT
 from tests.support.api import eventually, ref
 from tests.support.faults import Faulty, kill_after
 from tests.support.interleaving import Interleaved
@@ -21,7 +21,7 @@ def served(stage, monkeypatch):
 
 def _serve(stage, monkeypatch):
     """A controller with one worker, a Tenant, and its parents. They have TargetRecords."""
-    monkeypatch.setattr("copyhold.policy.inventory.layout.INLINE", 0)
+    monkeypatch.setattr("copyhold.policy.state.layout.INLINE", 0)
     it = Interleaved(stage, lambda _call: False, lambda: None)
     it.manager = stage.stopped_manager(workers=1)
     it.start()

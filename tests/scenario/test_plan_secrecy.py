@@ -46,7 +46,7 @@ def test_a_new_subject_from_a_secret_is_hidden(stage, shown):
 
 
 def test_old_values_are_hidden_in_the_targets_of_a_release_without_lineage(stage, shown):
-    with patch("copyhold.manager.reconcile.rendering.desired._lineage", return_value=NO_LINEAGE):
+    with patch("copyhold.manager.reconcile.render.desired._lineage", return_value=NO_LINEAGE):
         parent = once(stage, "owner", reading(stage))
     assert "revokes (hidden); grants User ann (role view)" in shown(parent, edited(parent, group(*targets(stage, "ann"))))
 

@@ -12,8 +12,8 @@ from copyhold.apis.meta import FINALIZER, GROUP, ORIGIN_PREFIX
 from copyhold.apis.problems import Expired, Problem, Unavailable
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.kube.interfaces import Resource
-from copyhold.manager.reconcile.retries import TIMER_SLACK
-from copyhold.policy.inventory.shards import Shard, decode
+from copyhold.manager.reconcile.state.retries import TIMER_SLACK
+from copyhold.policy.state.shards import Shard, decode
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import RunningController
 from tests.support.faults import Call, Fault, Faulty, Judge, fail, land_late

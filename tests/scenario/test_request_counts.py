@@ -4,8 +4,8 @@ from collections import Counter
 
 import pytest
 
-from copyhold.manager.reconcile.storage.inventory import Inventory
-from copyhold.policy.inventory.writes import stored_size
+from copyhold.manager.reconcile.state.inventory import Inventory
+from copyhold.policy.state.writes import stored_size
 from tests.scenario.removal.manifests import binding, confirm, for_tenant
 from tests.support.api import eventually, ref
 from tests.support.scenario.batches import observed

@@ -70,7 +70,7 @@ def test_a_revert_waits_by_default_and_during_a_pause(stage):
 @pytest.mark.e2e
 @pytest.mark.usefixtures("small_batches")
 def test_the_rest_of_a_partly_reverted_change_waits_for_its_promotion(stage, monkeypatch):
-    monkeypatch.setattr("copyhold.policy.inventory.layout.INLINE", 1)
+    monkeypatch.setattr("copyhold.policy.state.layout.INLINE", 1)
     fleet, manager = gated(stage, version("1"))
     fleet.change(version(BAD_IN_PRODUCTION, NEW))
     halt_in_production(fleet, manager)

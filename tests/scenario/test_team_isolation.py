@@ -18,7 +18,7 @@ def reasons(stage, parent, name):
 
 @pytest.mark.e2e
 def test_the_data_of_deleted_items_keeps_no_leaver_before_or_after_its_confirmation(stage, monkeypatch):
-    monkeypatch.setattr("copyhold.policy.removal.budget.FLOOR", 2)
+    monkeypatch.setattr("copyhold.policy.prune.budget.FLOOR", 2)
     a, b = (stage.namespace(name) for name in "ab")
     items = [item(stage, name, a) for name in "wxyz"]
 

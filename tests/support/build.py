@@ -10,8 +10,8 @@ from copyhold.apis.meta import GROUP, MANAGED, PARENT_PREFIX, Manifest, Ref
 from copyhold.apis.problems import Problem
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
-from copyhold.policy.plan.decide import Item, Owner
-from copyhold.policy.plan.ownership.peers import Peer, Precedence, Proof
+from copyhold.policy.plan.decision import Item, Owner
+from copyhold.policy.plan.peers import Peer, Precedence, Proof
 from copyhold.policy.ssa.ownership import Holding, Live
 from copyhold.policy.ssa.payload import Desired, digest_of
 

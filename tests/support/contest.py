@@ -1,6 +1,6 @@
 """A client that keeps deleting a target."""
 
-from copyhold.policy.plan.writing.backoff import FIGHT_LIMIT
+from copyhold.policy.write.backoff import FIGHT_LIMIT
 from tests.support.api import Manifest, eventually
 from tests.support.stage import Stage
 

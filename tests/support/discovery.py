@@ -1,6 +1,6 @@
 """The kinds that a shared server always serves. The API groups of other tests can appear and disappear at any time."""
 
-from copyhold.policy.plan.placement import NEEDED_VERBS
+from copyhold.policy.render.placement import NEEDED_VERBS
 from tests.support.api import Api, Manifest
 from tests.support.ownership import GROUP
 

@@ -3,10 +3,10 @@
 from collections import defaultdict
 
 from copyhold.policy.platforms import NO_PRESET
+from copyhold.policy.prune.confirm_settings import ConfirmSettings
+from copyhold.policy.prune.evidence import NO_APPLIES, Applies, Evidence, InventoryView, References
+from copyhold.policy.prune.gates import GATES, judge
 from copyhold.policy.record_index import RecordIndex
-from copyhold.policy.removal.confirm_settings import ConfirmSettings
-from copyhold.policy.removal.evidence import NO_APPLIES, Applies, Evidence, InventoryView, References
-from copyhold.policy.removal.gates import GATES, judge
 from tests.support.build import OWNER, parent
 from tests.support.policy.tenancy import WORLD
 from tests.support.pruning import NOW

@@ -14,11 +14,11 @@ from copyhold.manager.embedded.patch.jsonpatch import json_patch, merge_patch
 from copyhold.manager.kube.interfaces import Applied, Resource
 from copyhold.manager.library.scheduler import ConditionsOnly, SingleCall
 from copyhold.manager.reconcile.context import Clock, Observer, ReconcileContext
-from copyhold.manager.reconcile.planning.index import TargetIndex
-from copyhold.manager.reconcile.planning.live import resource_of
-from copyhold.manager.reconcile.planning.plan_context import PlanContext
-from copyhold.manager.reconcile.state import ParentState
-from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.manager.reconcile.read.index import TargetIndex
+from copyhold.manager.reconcile.read.live import resource_of
+from copyhold.manager.reconcile.read.plan_context import PlanContext
+from copyhold.manager.reconcile.state.inventory import Inventory
+from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.policy.account import Accounts
 from copyhold.policy.record_index import RecordIndex
 from copyhold.policy.settings import ControllerSettings

@@ -5,8 +5,8 @@ from typing import NamedTuple
 
 from copyhold.apis.problems import Invalid
 from copyhold.apis.reasons import Reason
-from copyhold.manager.reconcile.planning.live import resource_of
-from copyhold.manager.reconcile.rendering.desired import Rendering
+from copyhold.manager.reconcile.read.live import resource_of
+from copyhold.manager.reconcile.render.desired import Rendering
 from copyhold.policy.plan.decide import decide
 from copyhold.policy.plan.order import Plan
 from copyhold.policy.ssa.ownership import observe
@@ -76,7 +76,7 @@ class RemovalScene(Scene):
         self.inventories = {}
         self.rendered_units = []
         self.configure(reader=self.cluster, check_create=self.cluster.check_create, records_of=self._records_of)
-        monkeypatch.setattr("copyhold.manager.reconcile.planning.sample.render", self._render)
+        monkeypatch.setattr("copyhold.manager.reconcile.render.sample.render", self._render)
 
     async def _records_of(self, other):
         return {recorded.key: recorded for recorded in self.inventories.get(other.uid, ())}

@@ -1,7 +1,7 @@
 """A Tenant with numbered namespaces, for the tests of `spec.rollout`."""
 
 from copyhold.apis.meta import PROMOTE_ROLLOUT, RESUME_ROLLOUT
-from copyhold.manager.reconcile.planning.plan_context import NO_UNIT
+from copyhold.manager.reconcile.read.plan_context import NO_UNIT
 from tests.support.api import Manifest, eventually
 from tests.support.controller import RunningController
 from tests.support.stage import Stage, config_map, group

@@ -12,10 +12,10 @@ from copyhold.apis.meta import Key, Manifest, Ref
 from copyhold.apis.problems import Problem
 from copyhold.apis.stakater import V1, VERSION
 from copyhold.manager.kube.interfaces import Actor, ClusterReader, Resource
-from copyhold.manager.reconcile.planning.index import TargetIndex
-from copyhold.manager.reconcile.planning.plan_context import PlanContext
-from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
-from copyhold.manager.reconcile.rendering.sources import Inputs
+from copyhold.manager.reconcile.read.index import TargetIndex
+from copyhold.manager.reconcile.read.plan_context import PlanContext
+from copyhold.manager.reconcile.read.rendered_instance import RenderedInstance
+from copyhold.manager.reconcile.read.sources import Inputs
 from copyhold.manager.render.coercion import Schemas
 from copyhold.manager.render.helm.chart import Release
 from copyhold.manager.render.helm.charts import Charts

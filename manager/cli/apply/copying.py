@@ -28,7 +28,7 @@ from copyhold.manager.common.pacing import gathered
 from copyhold.manager.dryrun.folder import selector_of
 from copyhold.manager.dryrun.object_names import named_kinds, named_object
 from copyhold.manager.dryrun.user_reads import Unreadable
-from copyhold.manager.reconcile.applying.ssa import resource_for
+from copyhold.manager.reconcile.read.live import resource_for
 from copyhold.policy.account import resolve_account
 from copyhold.policy.apply.copy_canary import without_canaries
 from copyhold.policy.apply.copy_namespaces import is_pattern, namespace_warnings
@@ -46,9 +46,9 @@ from copyhold.policy.apply.field_managers import FIELD_MANAGER
 from copyhold.policy.apply.other_copies import Copiers, check_not_copied, copiers, same_source_notes
 from copyhold.policy.apply.progress import argument
 from copyhold.policy.copies import copy_of, with_keys
-from copyhold.policy.plan.decide import Owner, Verb
-from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.plan.decision import Owner, Verb
 from copyhold.policy.ssa.payload import is_mark
+from copyhold.policy.wording.lists import some
 
 NO_NAMESPACES = "choose the namespaces either with --to-all, or with --to and --selector"
 

@@ -33,9 +33,9 @@ from copyhold.manager.client.apply.session import Session
 from copyhold.manager.kube.resources import SERVICE_ACCOUNTS
 from copyhold.policy.apply.grants import Objects, belongs_to, grants_of
 from copyhold.policy.apply.progress import State
-from copyhold.policy.plan.messages.failures import counted, some
 from copyhold.policy.rbac.generated import is_generated
 from copyhold.policy.rbac.permissions import BINDINGS
+from copyhold.policy.wording.lists import counted, some
 
 
 async def delete_parents(

@@ -12,9 +12,9 @@ from copyhold.manager.cli.plan_output.targets import row
 from copyhold.manager.client.apply.session import Forecast
 from copyhold.policy.apply.grants import Grants
 from copyhold.policy.apply.progress import Outcome, State, argument
-from copyhold.policy.plan.messages.failures import counted
+from copyhold.policy.prune.confirmations import confirm_command
 from copyhold.policy.rbac.permissions import Permission, rules
-from copyhold.policy.removal.confirmations import confirm_command
+from copyhold.policy.wording.lists import counted
 
 _STYLES = {State.READY: "green", State.DELETED: "green", State.FAILED: "red", State.NEEDS_USER: "yellow"}
 

@@ -34,7 +34,7 @@ from copyhold.policy.permits.revocation.offboarding import (
 from copyhold.policy.permits.revocation.outcome import is_open
 from copyhold.policy.permits.revocation.remains import Query
 from copyhold.policy.permits.revocation.sessions import session_warning
-from copyhold.policy.plan.messages.failures import counted, some
+from copyhold.policy.wording.lists import counted, some
 
 ROUNDS = 5
 """How many times new permits are listed and ended. A user who keeps requesting permits must not keep the command running."""

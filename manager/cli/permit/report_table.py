@@ -6,7 +6,7 @@ from copyhold.manager.cli.columns import aligned
 from copyhold.manager.client.permits.report import Report, Trail
 from copyhold.policy.kube.timestamps import format_time
 from copyhold.policy.permits.audit.report import Row
-from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.wording.lists import some
 
 _COLUMNS = ("PERMIT", "WHO", "WHAT", "WHERE", "APPROVED BY", "START", "END", "TRAIL", "FINDINGS", "ENDING", "REMAINS", "REASON")
 

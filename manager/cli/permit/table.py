@@ -12,7 +12,7 @@ from copyhold.manager.permits.status import count_approvals, digest_of, phase_of
 from copyhold.policy.permits.audit.ending import ending_of, is_overdue
 from copyhold.policy.permits.audit.excess import excess_of
 from copyhold.policy.permits.audit.report import holders_of
-from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.wording.lists import some
 
 COLUMNS = ("NAME", "PHASE", "FINDINGS", "LEFT", "APPROVALS", "REQUESTER", "FOR", "TEMPLATE", "ENDING", "REMAINS", "REASON")
 WIDTH = 100

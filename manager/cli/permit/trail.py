@@ -12,7 +12,7 @@ from copyhold.manager.client.permits.trail import check_entries, cluster_keys, d
 from copyhold.manager.kube.interfaces import ClusterReader
 from copyhold.manager.permits.signing.verify import Finding, key_ids
 from copyhold.manager.permits.status import place_of, status_of
-from copyhold.policy.plan.messages.failures import counted
+from copyhold.policy.wording.lists import counted
 
 
 @value_class

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from copyhold.apis.meta import Key
 from copyhold.manager.cli.plan_output.targets import PlanLine, row
-from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.wording.lists import some
 
 MIN_GROUP = 4
 """Fewer equal objects are printed one by one."""

@@ -10,8 +10,8 @@ from copyhold.manager.cli.plan_output.targets import STYLES, PlanLine, claim_lin
 from copyhold.manager.client.inspect.order_risks import cause, remedy
 from copyhold.manager.client.inspect.plan_report import Claims, Omission, OrderRisk, PlannedTarget, PlanReport
 from copyhold.policy.kube.contents import grants_access
-from copyhold.policy.plan.decide import Verb
-from copyhold.policy.plan.messages.failures import located
+from copyhold.policy.plan.decision import Verb
+from copyhold.policy.wording.causes import located
 
 
 class Highlight(NamedTuple):

@@ -14,7 +14,7 @@ from copyhold.manager.cli.plan_output.targets import PlanLine, row
 from copyhold.manager.cli.plan_output.text import OFFLINE, parent_lines, total
 from copyhold.manager.client.inspect.plan_report import Claims, Omission, PlanReport, exit_code, is_unchanged
 from copyhold.policy.kube.conditions import cut
-from copyhold.policy.plan.messages.failures import counted
+from copyhold.policy.wording.lists import counted
 
 MAX_BYTES = 60_000
 """GitHub accepts 65,536 characters in a comment. The rest is left for text that a CI job adds."""

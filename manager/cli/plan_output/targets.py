@@ -12,7 +12,7 @@ from copyhold.manager.client.inspect.plan_report import Claims, PlannedTarget
 from copyhold.manager.common.frontends import plain
 from copyhold.manager.dryrun.preview import FieldChange, Preview
 from copyhold.policy.kube.deep_json import expanded
-from copyhold.policy.plan.decide import Verb
+from copyhold.policy.plan.decision import Verb
 
 STYLES = {
     Verb.CREATE: "green",

@@ -19,7 +19,8 @@ from copyhold.manager.client.inspect.plan_report import (
     is_unchanged,
 )
 from copyhold.manager.common.frontends import plain
-from copyhold.policy.plan.messages.failures import counted, located, some
+from copyhold.policy.wording.causes import located
+from copyhold.policy.wording.lists import counted, some
 
 STATES = {PlanState.DELETING: "deleting", PlanState.CORDONED: "cordoned", PlanState.HELD: "blocked"}
 WORDS = {word: f"to {word}" for word in COUNTS[:6]} | {"conflict": "in conflict"}

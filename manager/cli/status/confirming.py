@@ -22,9 +22,9 @@ from copyhold.manager.client.overview.controller_health import check_can_start
 from copyhold.manager.controller.cache import is_ready
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.policy.overview.confirming import Confirmation, left_confirmation
-from copyhold.policy.plan.messages.failures import counted, some
-from copyhold.policy.removal.cleanup import delete_command
-from copyhold.policy.removal.confirmations import confirm_command
+from copyhold.policy.prune.cleanup import delete_command
+from copyhold.policy.prune.confirmations import confirm_command
+from copyhold.policy.wording.lists import counted, some
 
 
 @value_class

@@ -12,8 +12,8 @@ from copyhold.manager.transport.agent import VERSION
 from copyhold.policy.findings.coverage import Coverage
 from copyhold.policy.findings.finding import Finding, Urgency
 from copyhold.policy.kube.timestamps import span
-from copyhold.policy.plan.messages.failures import counted, some
-from copyhold.policy.plan.messages.parts import Failure
+from copyhold.policy.report.failure_parts import Failure
+from copyhold.policy.wording.lists import counted, some
 
 WIDTH = 100
 DETAIL_LINES = 3

@@ -28,7 +28,7 @@ from copyhold.policy.account import (
 )
 from copyhold.policy.accounts_namespace import namespace_manifest, refusal
 from copyhold.policy.kube.conditions import ready_of
-from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.wording.lists import some
 
 _WRITES_PARENTS = [
     {"verb": "patch", "group": GROUP, "resource": kind.plural}

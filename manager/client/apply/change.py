@@ -46,10 +46,10 @@ from copyhold.policy.apply.grants import Objects, belongs_to, gained, grants_of,
 from copyhold.policy.apply.offer import binder_orders
 from copyhold.policy.apply.ordering import Order, in_order, predecessors
 from copyhold.policy.kube.contents import CRD
-from copyhold.policy.plan.messages.failures import some
 from copyhold.policy.rbac.generated import is_generated
 from copyhold.policy.rbac.needs import RoleScope
 from copyhold.policy.tenancy import terminating
+from copyhold.policy.wording.lists import some
 
 _FIRST = ("CustomResourceDefinition", "Tenant", "Namespace", "ClusterRole", "Role")
 """The kinds that other objects need, in the order of their creation."""

@@ -11,7 +11,7 @@ from copyhold.manager.client.apply.session import Session
 from copyhold.manager.client.overview.controller_health import check_can_start
 from copyhold.policy.agenda.requests import gets_answers
 from copyhold.policy.apply.progress import Outcome, State, may_affect_others, outcome_of
-from copyhold.policy.plan.writing.backoff import FORBIDDEN_CAP
+from copyhold.policy.write.backoff import FORBIDDEN_CAP
 
 FIRST_DELAY = 0.05
 LONGEST_DELAY = 1.0

@@ -12,7 +12,7 @@ from copyhold.apis.reasons import Reason
 from copyhold.manager.dryrun.files import parse
 from copyhold.manager.kube.interfaces import ClusterReader
 from copyhold.manager.kube.resources import SECRETS
-from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.wording.lists import some
 
 _LARGEST = 64 << 20
 """A tenant can write the record of a release, and it is compressed."""

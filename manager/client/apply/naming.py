@@ -12,8 +12,8 @@ from copyhold.manager.dryrun.manifests import Found
 from copyhold.manager.dryrun.user_reads import Unreadable
 from copyhold.policy.account import own_account
 from copyhold.policy.apply.field_managers import after_apply
-from copyhold.policy.plan.messages.failures import some
 from copyhold.policy.rbac.own_account import lacks_account, line_to_add, with_account
+from copyhold.policy.wording.lists import some
 
 _LOCAL = (tenantresource.KIND, resourcepermittemplate.KIND)
 _GLOBAL = (globaltenantresource.KIND, globalresourcepermittemplate.KIND)

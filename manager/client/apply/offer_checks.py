@@ -15,8 +15,8 @@ from copyhold.policy.permits.approval.approvable import count_eligible
 from copyhold.policy.permits.approval.approvals import required_approvals
 from copyhold.policy.permits.permissions.risks import Risk, risks_of
 from copyhold.policy.permits.permissions.role_scope import reach_of
-from copyhold.policy.plan.messages.failures import some
 from copyhold.policy.tenancy import NAME_LABEL, is_reserved, labels_of, reserved_namespaces, tenancy
+from copyhold.policy.wording.lists import some
 
 INCIDENT_ROLE = "copyhold-incident"
 

@@ -9,8 +9,8 @@ from copyhold.apis.problems import Blocked
 from copyhold.apis.reasons import Reason
 from copyhold.manager.client.apply.session import Forecast, Session, forecast
 from copyhold.manager.client.inspect.planner import Planner
-from copyhold.policy.plan.decide import Verb
-from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.plan.decision import Verb
+from copyhold.policy.wording.lists import some
 
 _LOSSES = (Verb.ADOPT, Verb.REMOVE, Verb.RELEASE, Verb.ORPHAN)
 """A parent creates and updates its targets whenever their sources change, so only these verbs need a new answer."""

@@ -14,8 +14,9 @@ from copyhold.manager.dryrun.user_reads import Unreadable
 from copyhold.manager.dryrun.validation import Validating
 from copyhold.manager.kube.interfaces import Actor, Cluster, ClusterReader, Listing, Resource
 from copyhold.manager.kube.resources import NAMESPACES
-from copyhold.manager.reconcile.applying.ssa import actor_for, resource_for
-from copyhold.policy.plan.decide import Decision, Owner
+from copyhold.manager.reconcile.read.actors import actor_for
+from copyhold.manager.reconcile.read.live import resource_for
+from copyhold.policy.plan.decision import Decision, Owner
 
 
 class UserView(Layer):

@@ -26,7 +26,7 @@ from copyhold.manager.kube.resources import RBAC_RESOURCES, SERVICE_ACCOUNTS
 from copyhold.policy.apply.grants import Objects, is_elsewhere
 from copyhold.policy.apply.keeping import check_keepable, keeping_spec
 from copyhold.policy.apply.planned_state import check_as_planned
-from copyhold.policy.plan.decide import Verb
+from copyhold.policy.plan.decision import Verb
 from copyhold.policy.rbac.generated import ENDS_WITH_PARENT, role_name
 from copyhold.policy.tenancy import terminating
 

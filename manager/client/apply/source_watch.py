@@ -6,8 +6,8 @@ from copyhold.apis.problems import Forbidden, Gone
 from copyhold.manager.client.apply.session import Session
 from copyhold.manager.kube.permissions import is_allowed_for
 from copyhold.manager.kube.published_settings import controller_account, read_binding
-from copyhold.policy.plan.messages.denials import see_rbac
 from copyhold.policy.rbac.watch_roles import SECRETS, WATCHING
+from copyhold.policy.read.denials import see_rbac
 
 _WATCH_PARENTS = {"group": KIND.group, "resource": KIND.plural, "verb": "watch"}
 

@@ -20,7 +20,7 @@ from copyhold.manager.client.capsule.replications import checked_conversion, lis
 from copyhold.manager.controller.cache import is_ready
 from copyhold.manager.controller.handlers import resource_of
 from copyhold.manager.kube.client import ApiCluster
-from copyhold.manager.reconcile.state import ready_of
+from copyhold.manager.reconcile.state.parent_state import ready_of
 from copyhold.manager.render.pool import Renderer
 from copyhold.policy.capsule.hand_over import BEFORE, UPGRADE, entanglements, prepared, prunes, status_account
 from copyhold.policy.capsule.model import NATIVE_KINDS

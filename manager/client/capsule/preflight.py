@@ -18,14 +18,14 @@ from copyhold.manager.dryrun.overlay import Overlay
 from copyhold.manager.dryrun.preview import DryRun, Preview
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.kube.permissions import is_allowed_for
-from copyhold.manager.reconcile.planning.live import resource_of
+from copyhold.manager.reconcile.read.live import resource_of
 from copyhold.manager.render.coercion import Schemas
 from copyhold.manager.render.pool import Renderer
 from copyhold.policy.account import Accounts
 from copyhold.policy.capsule.hand_over import UPGRADE, argument, status_account, unrendered_fields
 from copyhold.policy.capsule.rbac import account_of
 from copyhold.policy.capsule.replications import listed_targets, manager_prefix
-from copyhold.policy.plan.decide import Decision, Owner
+from copyhold.policy.plan.decision import Decision, Owner
 from copyhold.policy.rbac.permissions import WRITE
 from copyhold.policy.settings import assumed_settings
 from copyhold.policy.ssa.fields import at, steps

@@ -8,15 +8,16 @@ from copyhold.apis.reasons import Reason
 from copyhold.manager.client.inspect.plan_report import PlannedTarget
 from copyhold.manager.client.inspect.prediction import Prediction
 from copyhold.manager.kube.interfaces import ClusterReader
-from copyhold.manager.reconcile.planning.plan_context import PlanRequest
-from copyhold.manager.reconcile.planning.planner import Proposal, propose_outside
-from copyhold.manager.reconcile.pruning.bindings import read_binding, read_subjects
-from copyhold.manager.reconcile.pruning.revocation import judge_access
+from copyhold.manager.reconcile.plan.planner import Proposal, propose_outside
+from copyhold.manager.reconcile.prune.subjects import judge_access
+from copyhold.manager.reconcile.read.bindings import read_binding, read_subjects
+from copyhold.manager.reconcile.read.plan_context import PlanRequest
 from copyhold.policy.kube.contents import is_binding
-from copyhold.policy.plan.decide import Owner, Verb
-from copyhold.policy.plan.writing.write_options import has_merged, list_member
-from copyhold.policy.removal.access import AccessRule, Unfinished, is_unapplied
+from copyhold.policy.plan.apply_body import has_merged
+from copyhold.policy.plan.decision import Owner, Verb
+from copyhold.policy.prune.access import AccessRule, Unfinished, is_unapplied
 from copyhold.policy.ssa.merge_lists import own_entries
+from copyhold.policy.write.write_options import list_member
 
 
 async def with_subjects(reader: ClusterReader, owner: Owner, target: PlannedTarget) -> PlannedTarget:

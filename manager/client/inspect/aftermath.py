@@ -11,9 +11,9 @@ from copyhold.apis.meta import Key, Manifest
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
 from copyhold.manager.client.inspect.plan_report import PlannedTarget, PlanReport, Wait
-from copyhold.manager.reconcile.rendering.sources import Source
-from copyhold.policy.plan.decide import PRUNES, Verb
-from copyhold.policy.removal.containers import containers_of
+from copyhold.manager.reconcile.read.sources import Source
+from copyhold.policy.plan.decision import PRUNES, Verb
+from copyhold.policy.prune.containers import containers_of
 from copyhold.policy.ssa.outcomes import after_orphan, after_release
 
 TENANCY = frozenset({("", "Namespace"), ("copyhold.dev", "Tenant"), ("capsule.clastix.io", "Tenant")})

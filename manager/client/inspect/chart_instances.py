@@ -19,7 +19,7 @@ from copyhold.manager.dryrun.preview import no_preview
 from copyhold.manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
 from copyhold.manager.render.helm.archives import Archive
 from copyhold.manager.render.helm.charts import ChartRef, Charts, Release, RepositoryUnreachable
-from copyhold.policy.removal.containers import NAMESPACE, is_container
+from copyhold.policy.prune.containers import NAMESPACE, is_container
 
 
 class _Unpulled(Charts):

@@ -10,8 +10,8 @@ from copyhold.manager.client.inspect.planner import Planner
 from copyhold.manager.common.pacing import gathered
 from copyhold.manager.dryrun.deletions import Deletions
 from copyhold.manager.kube.interfaces import ClusterReader, Resource
-from copyhold.policy.plan.decide import Verb
-from copyhold.policy.removal.containers import NAMESPACE
+from copyhold.policy.plan.decision import Verb
+from copyhold.policy.prune.containers import NAMESPACE
 
 _CLAIMS = Resource("", "v1", "PersistentVolumeClaim", "persistentvolumeclaims", namespaced=True)
 

@@ -9,7 +9,7 @@ from copyhold.manager.client.inspect.gathering import gather
 from copyhold.manager.client.inspect.plan import plan_parents
 from copyhold.manager.client.inspect.plan_report import PlannedTarget, PlanReport, PlanState, is_settled, is_unchanged
 from copyhold.manager.client.inspect.planner import Planner
-from copyhold.manager.reconcile.planning.plan_context import UnitProblem
+from copyhold.manager.reconcile.read.plan_context import UnitProblem
 
 UNRENDERED = "the targets that it can no longer render stay as they are"
 

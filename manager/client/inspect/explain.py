@@ -29,12 +29,12 @@ from copyhold.manager.dryrun.folder import Folder
 from copyhold.manager.dryrun.user_reads import Unreadable
 from copyhold.manager.kube.interfaces import ClusterReader, Resource
 from copyhold.manager.kube.restmapper import the_one
-from copyhold.manager.reconcile.planning.plan_context import PlanRequest, frozen_units
+from copyhold.manager.reconcile.read.plan_context import PlanRequest, frozen_units
 from copyhold.policy.findings.absence import absence
 from copyhold.policy.findings.coverage import Coverage, Service, coverage
 from copyhold.policy.findings.exclusions import selected_sources, source_exclusion
 from copyhold.policy.overview.unlocking import unlocking_options
-from copyhold.policy.plan.producers.causes import PARENT_DELETION, Cause, causes, withdrawn
+from copyhold.policy.render.producers.withdrawal_causes import PARENT_DELETION, Cause, causes, withdrawn
 from copyhold.policy.ssa.fields import Holder, Path, at, holders, steps
 from copyhold.policy.ssa.masking import mask_targets
 from copyhold.policy.ssa.origin import display_title, origins

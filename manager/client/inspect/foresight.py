@@ -15,10 +15,10 @@ from copyhold.manager.dryrun.layer import Layer
 from copyhold.manager.dryrun.object_names import key_of
 from copyhold.manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
 from copyhold.manager.kube.resources import CAPSULE_TENANTS
-from copyhold.manager.reconcile.planning.plan_context import PlanContext
-from copyhold.manager.reconcile.reporting.status import next_parents
-from copyhold.policy.plan.decide import Decision, Verb
-from copyhold.policy.removal.containers import is_container
+from copyhold.manager.reconcile.read.plan_context import PlanContext
+from copyhold.manager.reconcile.report.status import next_parents
+from copyhold.policy.plan.decision import Decision, Verb
+from copyhold.policy.prune.containers import is_container
 from copyhold.policy.tenancy import Tenancy, TenantSource, labels_of
 
 

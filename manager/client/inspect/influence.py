@@ -18,16 +18,16 @@ from copyhold.apis.record import Record
 from copyhold.apis.values import value_class
 from copyhold.manager.dryrun.preview import changes
 from copyhold.manager.kube.interfaces import Actor
-from copyhold.manager.reconcile.planning.plan_context import PlanContext, PlanRequest
-from copyhold.manager.reconcile.planning.planner import owner_of
-from copyhold.manager.reconcile.rendering.desired import Rendering, render
-from copyhold.manager.reconcile.rendering.sources import Inputs
+from copyhold.manager.reconcile.plan.planner import owner_of
+from copyhold.manager.reconcile.read.plan_context import PlanContext, PlanRequest
+from copyhold.manager.reconcile.read.sources import Inputs
+from copyhold.manager.reconcile.render.desired import Rendering, render
 from copyhold.manager.stakater.library import library
 from copyhold.manager.stakater.rendering import TemplateSource
 from copyhold.policy.account import account
 from copyhold.policy.kube.deep_json import expanded
 from copyhold.policy.kube.goscalars import is_bool, is_float
-from copyhold.policy.plan.mentions import unit_for
+from copyhold.policy.render.mentions import unit_for
 from copyhold.policy.ssa.fields import Path, at
 from copyhold.policy.ssa.payload import Desired
 from copyhold.policy.tenancy import select

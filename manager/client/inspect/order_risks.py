@@ -16,8 +16,8 @@ from copyhold.manager.dryrun.partial_change import PartialChange
 from copyhold.manager.dryrun.preview import Preview, preview_of
 from copyhold.manager.kube.interfaces import ClusterReader
 from copyhold.policy.apply.ordering import Keys, Order, in_order, intermediate_states, safe_order
-from copyhold.policy.plan.decide import Decision, Owner
-from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.plan.decision import Decision, Owner
+from copyhold.policy.wording.lists import some
 
 
 async def with_order_risks(planner: Planner, reports: Sequence[PlanReport]) -> Sequence[PlanReport]:

@@ -22,8 +22,7 @@ from copyhold.manager.client.inspect.unknown_fields import unknown_fields, unkno
 from copyhold.manager.client.inspect.waits import waiting, while_cordoned
 from copyhold.manager.client.inspect.withheld_changes import with_withheld_changes
 from copyhold.manager.controller.cache import Cache
-from copyhold.manager.reconcile.planning.plan_context import PlanContext, PlanRequest
-from copyhold.manager.reconcile.planning.planner import (
+from copyhold.manager.reconcile.plan.planner import (
     Proposal,
     budgeted,
     check_parent,
@@ -32,19 +31,20 @@ from copyhold.manager.reconcile.planning.planner import (
     propose_nothing,
     propose_outside,
 )
-from copyhold.manager.reconcile.rendering.sources import Reads, Source
-from copyhold.manager.reconcile.rollouts.survey import Survey
-from copyhold.manager.reconcile.state import pruned_of
+from copyhold.manager.reconcile.plan.survey import Survey
+from copyhold.manager.reconcile.read.plan_context import PlanContext, PlanRequest
+from copyhold.manager.reconcile.read.sources import Reads, Source
+from copyhold.manager.reconcile.state.parent_state import pruned_of
 from copyhold.policy.apply.account_limit import limit_warnings
 from copyhold.policy.kube.contents import has_data, is_binding
-from copyhold.policy.plan.messages.failures import some
-from copyhold.policy.plan.messages.hints import source_hints
 from copyhold.policy.plan.ownership.takeovers import describe_notes
-from copyhold.policy.plan.producers.departure import departures
+from copyhold.policy.render.hints import source_hints
+from copyhold.policy.render.producers.departure import departures
 from copyhold.policy.rollout.progress import Phase, Progress
 from copyhold.policy.rollout.workloads import planned_interval_warnings
 from copyhold.policy.stakater.frozen import left_by_template_operator
 from copyhold.policy.stakater.v1deletion import leave
+from copyhold.policy.wording.lists import some
 
 COLLECTED = "by the garbage collector, after its owner is deleted"
 """The message for a target that the garbage collector deletes together with its parent."""

@@ -17,13 +17,13 @@ from copyhold.apis.problems import Problem
 from copyhold.apis.reasons import KEPT, Reason
 from copyhold.apis.values import value_class
 from copyhold.manager.dryrun.preview import Preview
-from copyhold.manager.reconcile.planning.plan_context import UnitProblem
+from copyhold.manager.reconcile.read.plan_context import UnitProblem
 from copyhold.policy.apply.ordering import Order
-from copyhold.policy.plan.decide import Decision, Owner, Verb
+from copyhold.policy.plan.decision import Decision, Owner, Verb
 from copyhold.policy.plan.ownership.precedence import unforceable_conflicts
 from copyhold.policy.plan.ownership.takeovers import takeover_note
-from copyhold.policy.plan.writing.recreation import replaces_data
-from copyhold.policy.removal.budget import deletes_data
+from copyhold.policy.prune.budget import deletes_data
+from copyhold.policy.write.recreation import replaces_data
 
 QUIET = (
     KEPT

@@ -8,8 +8,8 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED
 from copyhold.manager.client.inspect.plan_report import PlannedTarget, PlannedWave, PlanReport, Wait
 from copyhold.manager.client.inspect.waits import waiting
-from copyhold.manager.reconcile.planning.planner import Proposal
-from copyhold.manager.reconcile.rollouts.survey import Survey
+from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.plan.survey import Survey
 from copyhold.policy.plan.changes import with_record
 from copyhold.policy.record_index import RecordIndex
 from copyhold.policy.rollout.progress import Phase, Progress, Requests

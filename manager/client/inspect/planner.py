@@ -19,8 +19,8 @@ from copyhold.manager.dryrun.partial_change import GivenObjects
 from copyhold.manager.dryrun.preview import DryRun, Previewer, no_preview
 from copyhold.manager.kube.capabilities import CapabilityReader
 from copyhold.manager.kube.interfaces import ClusterReader
-from copyhold.manager.reconcile.planning.index import TargetIndex
-from copyhold.manager.reconcile.planning.plan_context import InstanceSource, PlanContext
+from copyhold.manager.reconcile.read.index import TargetIndex
+from copyhold.manager.reconcile.read.plan_context import InstanceSource, PlanContext
 from copyhold.manager.render.coercion import Schemas
 from copyhold.manager.render.helm.charts import Charts
 from copyhold.manager.render.pool import Renderer

@@ -13,20 +13,20 @@ from copyhold.apis.values import value_class
 from copyhold.manager.client.inspect.plan_report import PlannedTarget
 from copyhold.manager.client.inspect.waits import WAITS, PastWaits, waiting
 from copyhold.manager.common.pacing import gathered
-from copyhold.manager.reconcile.planning.plan_context import PlanContext
-from copyhold.manager.reconcile.planning.planner import Proposal
-from copyhold.manager.reconcile.pruning.evidence import gather, pass_gates
-from copyhold.manager.reconcile.pruning.orphans import match_orphans
+from copyhold.manager.reconcile.plan.orphan_groups import match_orphans
+from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.prune.evidence import gather, pass_gates
+from copyhold.manager.reconcile.read.plan_context import PlanContext
 from copyhold.policy.kube.contents import is_binding
 from copyhold.policy.plan.changes import with_pending_change
-from copyhold.policy.plan.decide import PRUNES, Decision, Verb
+from copyhold.policy.plan.decision import PRUNES, Decision, Verb
 from copyhold.policy.plan.order import Plan
-from copyhold.policy.plan.producers.departure import departures
-from copyhold.policy.plan.records import settle
 from copyhold.policy.plan.subjects import Replacements
+from copyhold.policy.prune.confirmations import confirmed_records, delays
+from copyhold.policy.prune.evidence import NO_APPLIES, Applies, Evidence, InventoryView
 from copyhold.policy.record_index import RecordIndex
-from copyhold.policy.removal.confirmations import confirmed_records, delays
-from copyhold.policy.removal.evidence import NO_APPLIES, Applies, Evidence, InventoryView
+from copyhold.policy.render.producers.departure import departures
+from copyhold.policy.state.records import settle
 
 Look = Callable[[Decision], Awaitable[PlannedTarget]]
 

@@ -24,8 +24,6 @@ from copyhold.manager.kube.interfaces import ClusterReader
 from copyhold.manager.kube.resources import SERVICE_ACCOUNTS
 from copyhold.policy.account import Accounts, account, account_field, exposure, named_account, resolve_account, with_recorded
 from copyhold.policy.accounts_namespace import taken_refusal
-from copyhold.policy.plan.bind_roles import bind_roles
-from copyhold.policy.plan.messages.failures import some
 from copyhold.policy.rbac.generated import (
     ANNOTATIONS,
     KEEP_ANNOTATIONS,
@@ -51,7 +49,9 @@ from copyhold.policy.rbac.placeholders import UNKNOWN, is_fixed
 from copyhold.policy.rbac.prune_roles import is_prune_role, with_prune_roles
 from copyhold.policy.rbac.root_binding import cluster_roles, with_root_binding
 from copyhold.policy.rbac.watch_roles import POLLED_SECRETS, has_polled_secrets, kind_roles, source_roles
+from copyhold.policy.render.bind_roles import bind_roles
 from copyhold.policy.tenancy import terminating
+from copyhold.policy.wording.lists import some
 
 TENANT_CAN_USE = "a tenant can use these permissions: check that it may have them before you apply the output"
 

@@ -12,14 +12,14 @@ from copyhold.manager.client.inspect.plan_report import CONFIRMATION, PlannedTar
 from copyhold.manager.client.inspect.prediction import Prediction
 from copyhold.manager.client.inspect.waits import while_cordoned
 from copyhold.manager.dryrun.preview import Preview
-from copyhold.manager.reconcile.planning.planner import budgeted, propose_nothing
-from copyhold.manager.reconcile.state import pruned_of
+from copyhold.manager.reconcile.plan.planner import budgeted, propose_nothing
+from copyhold.manager.reconcile.state.parent_state import pruned_of
 from copyhold.policy.kube.timestamps import format_time
-from copyhold.policy.plan.decide import Decision, Verb
-from copyhold.policy.plan.producers.causes import Cause, Trigger, deleting_tenant
-from copyhold.policy.plan.producers.departure import departures
-from copyhold.policy.removal.budget import FLOOR
-from copyhold.policy.removal.containers import is_container
+from copyhold.policy.plan.decision import Decision, Verb
+from copyhold.policy.prune.budget import FLOOR
+from copyhold.policy.prune.containers import is_container
+from copyhold.policy.render.producers.departure import departures
+from copyhold.policy.render.producers.withdrawal_causes import Cause, Trigger, deleting_tenant
 from copyhold.policy.stakater.v1deletion import leave
 
 

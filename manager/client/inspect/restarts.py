@@ -8,12 +8,12 @@ from copyhold.apis.problems import Problem
 from copyhold.manager.client.inspect.plan_report import PlanReport
 from copyhold.manager.client.inspect.planner import Planner
 from copyhold.manager.common.pacing import gathered
-from copyhold.manager.reconcile.applying.restarts import WORKLOADS
-from copyhold.policy.plan.messages.failures import some
+from copyhold.manager.reconcile.write.restarts import WORKLOADS
 from copyhold.policy.restart.forecast import Use, awaited, restart_note, rollout_warnings, unlabelled_warnings
 from copyhold.policy.restart.progress import causes_restart
 from copyhold.policy.restart.workloads import uses
 from copyhold.policy.rollout.workloads import interval_warnings
+from copyhold.policy.wording.lists import some
 
 
 async def with_restarts(planner: Planner, reports: Sequence[PlanReport]) -> Sequence[PlanReport]:

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from copyhold.manager.client.inspect.plan_report import Hidden, PlannedTarget, PlanReport
-from copyhold.policy.plan.decide import Item
+from copyhold.policy.plan.decision import Item
 from copyhold.policy.ssa.lineage import is_outdated
 from copyhold.policy.withheld import templates_see_secrets
 

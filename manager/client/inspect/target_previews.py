@@ -16,11 +16,11 @@ from copyhold.manager.client.inspect.prediction import Prediction
 from copyhold.manager.client.inspect.waits import waiting
 from copyhold.manager.dryrun.preview import APPLIES, DryRun, Preview, preview_of
 from copyhold.manager.dryrun.user_reads import Unreadable
-from copyhold.manager.reconcile.applying.recreation import check_contents
-from copyhold.manager.reconcile.applying.ssa import actor_for, resource_for
-from copyhold.manager.reconcile.planning.live import read_metadata
-from copyhold.manager.reconcile.planning.planner import Proposal
-from copyhold.policy.plan.decide import Decision, Item, Verb
+from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.read.actors import actor_for
+from copyhold.manager.reconcile.read.live import read_metadata, resource_for
+from copyhold.manager.reconcile.write.recreation import check_contents
+from copyhold.policy.plan.decision import Decision, Item, Verb
 from copyhold.policy.ssa.ownership import observe
 
 MAX_CONCURRENT_PREVIEWS = 16

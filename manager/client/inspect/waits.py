@@ -13,12 +13,13 @@ from copyhold.manager.client.inspect.plan_report import CONFIRMATION, PlannedTar
 from copyhold.manager.dryrun.preview import Preview
 from copyhold.policy.kube.timestamps import format_time
 from copyhold.policy.plan.changes import with_record
-from copyhold.policy.plan.decide import Decision, Owner, Verb, decide
-from copyhold.policy.removal.confirmations import confirm
-from copyhold.policy.removal.evidence import Evidence
-from copyhold.policy.removal.gates import GATES, Gate
-from copyhold.policy.removal.handover import LONG_WAIT, SHORT_WAIT
-from copyhold.policy.removal.timing import SOURCE_WAIT, source_deadline
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.decision import Decision, Owner, Verb
+from copyhold.policy.prune.confirmations import confirm
+from copyhold.policy.prune.evidence import Evidence
+from copyhold.policy.prune.gates import GATES, Gate
+from copyhold.policy.prune.handover import LONG_WAIT, SHORT_WAIT
+from copyhold.policy.prune.timing import SOURCE_WAIT, source_deadline
 
 WAITS = {
     Reason.CORDONED: Wait("when the parent is uncordoned"),

@@ -9,8 +9,9 @@ from copyhold.manager.client.inspect.prediction import Look
 from copyhold.manager.client.inspect.waits import WAITS, waiting
 from copyhold.manager.common.pacing import gathered
 from copyhold.manager.dryrun.preview import changes
-from copyhold.manager.reconcile.planning.planner import Proposal
-from copyhold.policy.plan.decide import Decision, Owner, Verb, decide
+from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.decision import Decision, Owner, Verb
 
 
 async def with_withheld_changes(

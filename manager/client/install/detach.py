@@ -23,7 +23,7 @@ from copyhold.manager.client.install.uninstall import (
     unfinalize,
 )
 from copyhold.manager.kube.client import ApiCluster
-from copyhold.manager.reconcile.storage.inventory import API_VERSION, KIND, RECORD_OF
+from copyhold.manager.reconcile.state.inventory import API_VERSION, KIND, RECORD_OF
 from copyhold.manager.stakater.cleanup import unhold
 
 

@@ -10,9 +10,9 @@ from copyhold.apis.problems import Gone, Problem
 from copyhold.apis.values import value_class
 from copyhold.manager.client.install.search import Search, search_readable
 from copyhold.manager.kube.client import ApiCluster
-from copyhold.manager.reconcile.pruning.contents import live_contents
-from copyhold.policy.removal.containers import is_container
-from copyhold.policy.removal.left_data import LeftObject, deletion_order, kept_containers, left_object
+from copyhold.manager.reconcile.plan.contents import live_contents
+from copyhold.policy.prune.containers import is_container
+from copyhold.policy.prune.left_data import LeftObject, deletion_order, kept_containers, left_object
 
 
 @value_class

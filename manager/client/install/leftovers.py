@@ -14,7 +14,7 @@ from copyhold.manager.client.install.search import Search, search_readable
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.kube.interfaces import Resource
 from copyhold.manager.kube.permissions import impersonating, is_allowed
-from copyhold.policy.removal.abandoned import AbandonedObject, locking_parents, tenant_account
+from copyhold.policy.prune.abandoned import AbandonedObject, locking_parents, tenant_account
 
 _EXCLUDED = 100
 """How many parents a selector excludes, so that the URL stays below the 8 KiB that proxies accept."""

@@ -12,9 +12,9 @@ from copyhold.manager.client.install.uninstall import UninstallFailure, managers
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.kube.published_settings import read_settings
 from copyhold.manager.kube.resources import NAMESPACES
-from copyhold.policy.plan.messages.failures import some
 from copyhold.policy.published_settings import PublishedSettings
 from copyhold.policy.tenancy import TenantSource, terminating
+from copyhold.policy.wording.lists import some
 
 
 async def obstacles(cluster: ApiCluster, namespace: str, parents: Sequence[Parent], now: datetime) -> list[UninstallFailure]:

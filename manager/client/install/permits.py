@@ -26,18 +26,19 @@ from copyhold.manager.kube.retries import retry_on
 from copyhold.manager.permits.controller.binding_timers import delete_timers
 from copyhold.manager.permits.controller.revoke import empty
 from copyhold.manager.permits.signing.keys import Keyring
-from copyhold.manager.reconcile.actions.outcome import ExecuteOptions
-from copyhold.manager.reconcile.applying.executor import execute_one
-from copyhold.manager.reconcile.storage.inventory import Inventory, without_inventory
+from copyhold.manager.reconcile.state.inventory import Inventory, without_inventory
+from copyhold.manager.reconcile.write.executor import execute_one
+from copyhold.manager.reconcile.write.options import ExecuteOptions
 from copyhold.policy.permits import reasons
 from copyhold.policy.permits.approval.actors import actor_of
 from copyhold.policy.permits.audit.trail import append
 from copyhold.policy.permits.phases import manager_steps
 from copyhold.policy.permits.phases.schedule import holds
 from copyhold.policy.permits.revocation.leftovers import decide_leftover
-from copyhold.policy.plan.decide import Decision, Item, Owner, Verb, decide
-from copyhold.policy.plan.ownership.peers import Peer
-from copyhold.policy.removal.cleanup import release_command
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.decision import Decision, Item, Owner, Verb
+from copyhold.policy.plan.peers import Peer
+from copyhold.policy.prune.cleanup import release_command
 from copyhold.policy.ssa.ownership import observe
 from copyhold.policy.ssa.permit_marks import PermitMarks, permit_marks
 

@@ -32,8 +32,8 @@ from copyhold.manager.kube.interfaces import Resource
 from copyhold.manager.kube.permissions import is_allowed
 from copyhold.manager.kube.resources import CRDS, NAMESPACES
 from copyhold.policy.kube.deep_json import encode_json
-from copyhold.policy.removal.abandoned import locking_parents, tenant_account
-from copyhold.policy.removal.containers import NAMESPACE, containers_of, creators, is_searched
+from copyhold.policy.prune.abandoned import locking_parents, tenant_account
+from copyhold.policy.prune.containers import NAMESPACE, containers_of, creators, is_searched
 from copyhold.policy.ssa.entries import PATCHER
 from copyhold.policy.ssa.orphaning import disowning, orphan_patch
 from copyhold.policy.ssa.ownership import applied_by, is_library, library_prefix, library_title, observe, pointer

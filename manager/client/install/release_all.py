@@ -20,11 +20,11 @@ from copyhold.manager.client.install.search import Search
 from copyhold.manager.client.install.uninstall import MAX_CONCURRENT_RELEASES
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.kube.interfaces import Resource
-from copyhold.manager.reconcile.pruning.contents import live_contents
-from copyhold.policy.plan.messages.failures import some
-from copyhold.policy.removal.cleanup import Cleanup, cleanup_of, delete_command
-from copyhold.policy.removal.containers import containers_of, is_container
+from copyhold.manager.reconcile.plan.contents import live_contents
+from copyhold.policy.prune.cleanup import Cleanup, cleanup_of, delete_command
+from copyhold.policy.prune.containers import containers_of, is_container
 from copyhold.policy.ssa.ownership import applied_by, is_library
+from copyhold.policy.wording.lists import some
 
 
 @value_class

@@ -34,10 +34,10 @@ from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.kube.finalizers import set_finalizers
 from copyhold.manager.kube.interfaces import Resource
 from copyhold.manager.kube.resources import DEPLOYMENTS, LEASES, RBAC_RESOURCES
-from copyhold.manager.reconcile.planning.live import resource_of
-from copyhold.manager.reconcile.storage.inventory import API_VERSION, KIND, RECORD_OF, Inventory, drop_shard
-from copyhold.manager.reconcile.storage.leftovers import is_of_library
-from copyhold.manager.reconcile.storage.recover import recover
+from copyhold.manager.reconcile.read.live import resource_of
+from copyhold.manager.reconcile.state.inventory import API_VERSION, KIND, RECORD_OF, Inventory, drop_shard
+from copyhold.manager.reconcile.state.leftovers import is_of_library
+from copyhold.manager.reconcile.state.recover import recover
 from copyhold.manager.stakater.cleanup import unhold
 from copyhold.manager.stakater.handover import hand_over
 from copyhold.policy.permits.phases.manager_steps import kept_after_deletion

@@ -6,7 +6,7 @@ from copyhold.apis.problems import Blocked, Forbidden, Gone
 from copyhold.apis.reasons import Reason
 from copyhold.manager.client.overview.annotating import annotate
 from copyhold.manager.kube.client import ApiCluster
-from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.manager.reconcile.state.inventory import Inventory
 from copyhold.policy.overview.confirming import Confirmation, open_confirmations
 from copyhold.policy.record_index import indexed
 

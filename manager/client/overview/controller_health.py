@@ -21,8 +21,8 @@ from copyhold.manager.kube.published_settings import (
 from copyhold.manager.kube.resources import DEPLOYMENTS, LEASES
 from copyhold.policy.election.leases import SHARD_LEASES, SHARD_PREFIX
 from copyhold.policy.findings.startup import Obstacle, obstacle_of
-from copyhold.policy.plan.messages.failures import counted
 from copyhold.policy.tenancy import labels_of
+from copyhold.policy.wording.lists import counted
 
 _PODS = Resource("", "v1", "Pod", "pods", namespaced=True)
 _LABELS = "app.kubernetes.io/name=copyhold,app.kubernetes.io/component=manager"

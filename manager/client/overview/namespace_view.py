@@ -12,7 +12,7 @@ from copyhold.apis.values import value_class
 from copyhold.manager.kube.interfaces import Cluster, ClusterReader
 from copyhold.manager.kube.published_settings import known_settings
 from copyhold.manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
-from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.manager.reconcile.state.inventory import Inventory
 from copyhold.policy.findings.coverage import Coverage, coverage, coverages, in_order
 from copyhold.policy.findings.places import namespaces_of
 from copyhold.policy.platforms import NO_PRESET, Preset

@@ -15,7 +15,7 @@ from copyhold.manager.kube.interfaces import Resource
 from copyhold.manager.kube.platform import with_platform
 from copyhold.manager.kube.published_settings import controller_namespace, read_binding, read_settings
 from copyhold.manager.kube.resources import NAMESPACES, RBAC_RESOURCES
-from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.manager.reconcile.state.inventory import Inventory
 from copyhold.policy.apply.field_managers import ARGO_CD, deploying_tool
 from copyhold.policy.findings.before_upgrade import Installation
 from copyhold.policy.findings.lost_templates import Loss, losses, offers_among

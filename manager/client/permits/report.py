@@ -13,7 +13,7 @@ from copyhold.manager.permits.signing.verify import lacks_only_keys
 from copyhold.manager.permits.status import place_of
 from copyhold.policy.permits.audit.ending import ending_of
 from copyhold.policy.permits.audit.report import Filters, Row, row_of
-from copyhold.policy.plan.messages.failures import counted
+from copyhold.policy.wording.lists import counted
 
 RETENTION = (
     "Permits past their keepFor are deleted, and are missing unless you read them from an export. "

@@ -23,13 +23,13 @@ from copyhold.manager.dryrun.preview import Preview, preview_of
 from copyhold.manager.dryrun.user_reads import UserReads
 from copyhold.manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
 from copyhold.manager.kube.published_settings import known_settings
-from copyhold.manager.reconcile.applying.ssa import resource_for
+from copyhold.manager.reconcile.read.live import resource_for
 from copyhold.manager.render.coercion import Schemas
 from copyhold.manager.render.pool import Renderer
 from copyhold.manager.render.wire import WorkerLimits
 from copyhold.policy.agenda.requests import handled_token
 from copyhold.policy.overview.names import drift_of
-from copyhold.policy.plan.decide import Decision, Owner, Verb
+from copyhold.policy.plan.decision import Decision, Owner, Verb
 from copyhold.policy.rollout.progress import Phase, Progress
 from copyhold.policy.settings import assumed_settings
 

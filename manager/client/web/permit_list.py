@@ -14,7 +14,7 @@ from copyhold.manager.client.web.review import is_too_long, own_actor, refusal
 from copyhold.manager.permits.status import awaits_review, grants_access, is_requester, phase_of
 from copyhold.policy.permits.audit.report import holders_of
 from copyhold.policy.permits.permissions.access import access_of
-from copyhold.policy.plan.messages.failures import counted
+from copyhold.policy.wording.lists import counted
 
 CHECK_SECONDS = 5.0
 """How long a list waits for its dry runs. They continue after that, so that a slow webhook does not hide the Active permits."""

@@ -26,7 +26,7 @@ from copyhold.policy.permits.audit.period import period_of
 from copyhold.policy.permits.permissions.access import for_review, namespaces_of
 from copyhold.policy.permits.phases.schedule import time_limit
 from copyhold.policy.permits.revocation.untraceable import untraceable_note
-from copyhold.policy.plan.messages.failures import counted, some
+from copyhold.policy.wording.lists import counted, some
 
 _JOINERS = "\N{ZERO WIDTH JOINER}\N{ZERO WIDTH NON-JOINER}"  # Persian, Indic scripts and emoji need them
 _CODE_OR_TIME = re.compile(r"(`[^`\n]+`|(?<!\S)\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ)")

@@ -14,7 +14,7 @@ from copyhold.manager.client.web.targets import read_targets
 from copyhold.manager.client.web.viewer import HEARTBEAT_SECONDS, Viewer
 from copyhold.manager.kube.interfaces import Resource
 from copyhold.manager.kube.resources import SECRETS
-from copyhold.manager.reconcile.planning.live import resource_of
+from copyhold.manager.reconcile.read.live import resource_of
 from copyhold.policy.overview.grid import Cell
 from copyhold.policy.overview.manifests import may_contain_secret, shown_manifest
 

@@ -11,13 +11,14 @@ from copyhold.apis.meta import text_at
 from copyhold.apis.problems import Blocked, Forbidden
 from copyhold.apis.record import Record
 from copyhold.manager.client.web.viewer import Viewer
-from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.manager.reconcile.state.inventory import Inventory
 from copyhold.policy.findings.finding import UNREADABLE
 from copyhold.policy.findings.places import ListedTargets
 from copyhold.policy.overview.grid import Row, hides_failure, rows_of
 from copyhold.policy.overview.namespaces import Tally, tally_of
 from copyhold.policy.overview.states import State, parent_standing, unit_standings
-from copyhold.policy.plan.messages.failures import counted, target_causes
+from copyhold.policy.wording.causes import target_causes
+from copyhold.policy.wording.lists import counted
 
 
 class Targets(NamedTuple):

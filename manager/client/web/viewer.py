@@ -29,7 +29,7 @@ from copyhold.manager.transport.client import Client
 from copyhold.manager.transport.endpoint import Endpoint
 from copyhold.policy.account import Accounts
 from copyhold.policy.permits.approval.actors import actor_of
-from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.wording.lists import some
 
 CACHE_SECONDS = 30.0
 HEARTBEAT_SECONDS = 4.0

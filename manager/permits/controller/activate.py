@@ -22,10 +22,11 @@ from copyhold.manager.permits.snapshot.build import Prepared, recheck_snapshot
 from copyhold.manager.permits.snapshot.compare import describe_growth
 from copyhold.manager.permits.snapshot.layout import with_targets
 from copyhold.manager.permits.validation.template import GLOBAL, read_template, selects
-from copyhold.manager.reconcile.applying.apply import ApplyHooks, Save, apply_plan, plan_targets, throttle_repairs
 from copyhold.manager.reconcile.context import ReconcileContext, Result
-from copyhold.manager.reconcile.state import WHOLE, ParentState
-from copyhold.manager.reconcile.storage.inventory import without_inventory
+from copyhold.manager.reconcile.state.inventory import without_inventory
+from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
+from copyhold.manager.reconcile.write.backoff import throttle_repairs
+from copyhold.manager.reconcile.write.step import ApplyHooks, Save, apply_plan, plan_targets
 from copyhold.policy.kube.timestamps import parse_time
 from copyhold.policy.permits.approval.approvals import recheck
 from copyhold.policy.permits.approval.terms import objection, start_objection

@@ -18,7 +18,7 @@ from copyhold.apis.values import value_class
 from copyhold.manager.kube.interfaces import Cluster
 from copyhold.manager.kube.resources import JOBS, QUOTAS, RBAC_RESOURCES
 from copyhold.manager.reconcile.context import ReconcileContext
-from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.policy.kube.conditions import cut
 from copyhold.policy.kube.contents import is_binding
 from copyhold.policy.kube.timestamps import parse_time

@@ -9,15 +9,15 @@ from copyhold.apis.problems import Problem
 from copyhold.manager.kube.interfaces import ClusterReader
 from copyhold.manager.kube.resources import RBAC_RESOURCES
 from copyhold.manager.permits.snapshot.grants import resolve
-from copyhold.manager.reconcile.applying.ssa import actor_for
 from copyhold.manager.reconcile.context import ReconcileContext
-from copyhold.manager.reconcile.rendering.sources import Source
-from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.read.actors import actor_for
+from copyhold.manager.reconcile.read.sources import Source
+from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.policy.permits.permissions.roles import ROLES, Role, RoleKey, role_status
 from copyhold.policy.permits.permissions.widening import widen
 from copyhold.policy.permits.phases.schedule import ending, seconds_left
 from copyhold.policy.permits.phases.transition import StatusChange
-from copyhold.policy.plan.decide import Owner
+from copyhold.policy.plan.decision import Owner
 
 log = structlog.get_logger("copyhold")
 

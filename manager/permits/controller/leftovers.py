@@ -27,19 +27,19 @@ from copyhold.manager.kube.interfaces import Cluster, Resource
 from copyhold.manager.kube.permissions import is_allowed
 from copyhold.manager.permits.controller.context import PermitObserver
 from copyhold.manager.permits.controller.revoke import empty, removing_finalizers_if_refused
-from copyhold.manager.reconcile.actions.outcome import ExecuteOptions
-from copyhold.manager.reconcile.applying.executor import execute_one
 from copyhold.manager.reconcile.context import ReconcileContext
-from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.read.plan_context import PlanContext
+from copyhold.manager.reconcile.write.executor import execute_one
+from copyhold.manager.reconcile.write.options import ExecuteOptions
 from copyhold.policy.account import account_of, resolve_account
 from copyhold.policy.kube.velero import is_restored_by_velero
 from copyhold.policy.permits.permissions.roles import BINDINGS, ROLES
 from copyhold.policy.permits.phases.schedule import is_finished, standby_delay
 from copyhold.policy.permits.revocation.leftovers import awaits_entries, decide_leftover, has_ended, with_actual_end
 from copyhold.policy.permits.succession import grants_access
-from copyhold.policy.plan.decide import Decision, Item, Owner, Verb
-from copyhold.policy.plan.ownership.peers import Peer, Proof
-from copyhold.policy.removal.cleanup import release_command
+from copyhold.policy.plan.decision import Decision, Item, Owner, Verb
+from copyhold.policy.plan.peers import Peer, Proof
+from copyhold.policy.prune.cleanup import release_command
 from copyhold.policy.ssa.ownership import Live, observe
 from copyhold.policy.ssa.permit_marks import PermitMarks, permit_marks
 

@@ -13,7 +13,7 @@ from copyhold.manager.permits.snapshot.build import Prepared, Stuck, prepare, re
 from copyhold.manager.permits.validation.permit import check_offered
 from copyhold.manager.permits.validation.template import present_spec, read_template
 from copyhold.manager.reconcile.context import ReconcileContext
-from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.manager.reconcile.read.sources import Source
 from copyhold.policy.kube.conditions import ready_of
 from copyhold.policy.permits.approval.approvable import check_approvable
 from copyhold.policy.permits.approval.template_edits import is_edited, with_template_digest

@@ -30,10 +30,11 @@ from copyhold.manager.permits.signing import verify
 from copyhold.manager.permits.signing.keys import Keyring
 from copyhold.manager.permits.snapshot import secrets
 from copyhold.manager.permits.validation.template import TemplateOf, present_spec
-from copyhold.manager.reconcile.applying.apply import finish, retry_delay, set_finalizer
 from copyhold.manager.reconcile.context import ReconcileContext, Result
-from copyhold.manager.reconcile.state import WHOLE, ParentState
-from copyhold.manager.reconcile.storage.inventory import without_inventory
+from copyhold.manager.reconcile.state.inventory import without_inventory
+from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
+from copyhold.manager.reconcile.write.backoff import retry_delay
+from copyhold.manager.reconcile.write.finalizer import finish, set_finalizer
 from copyhold.manager.transport.client import URGENT
 from copyhold.policy.fairness import tenant_of
 from copyhold.policy.kube.timestamps import format_time, parse_time

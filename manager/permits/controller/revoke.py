@@ -21,20 +21,22 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
 from copyhold.manager.kube.interfaces import Cluster
 from copyhold.manager.permits.controller.binding_timers import delete_timers
-from copyhold.manager.reconcile.actions.outcome import ExecuteOptions, Outcome
-from copyhold.manager.reconcile.applying.apply import Save, settle_outcome
-from copyhold.manager.reconcile.applying.executor import execute_one
-from copyhold.manager.reconcile.applying.ssa import actor_for, proof_for
 from copyhold.manager.reconcile.context import ReconcileContext, Result
-from copyhold.manager.reconcile.planning.live import read_metadata, resource_of
-from copyhold.manager.reconcile.planning.observe import observe_records
-from copyhold.manager.reconcile.planning.plan_context import PlanContext, PlanRequest
-from copyhold.manager.reconcile.planning.planner import owner_of
-from copyhold.manager.reconcile.pruning.prune import prune_all
-from copyhold.manager.reconcile.state import WHOLE, ParentState
+from copyhold.manager.reconcile.plan.observe import observe_records
+from copyhold.manager.reconcile.plan.planner import owner_of
+from copyhold.manager.reconcile.prune.step import prune_all
+from copyhold.manager.reconcile.read.actors import actor_for, proof_for
+from copyhold.manager.reconcile.read.live import read_metadata, resource_of
+from copyhold.manager.reconcile.read.plan_context import PlanContext, PlanRequest
+from copyhold.manager.reconcile.state.outcome import Outcome
+from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
+from copyhold.manager.reconcile.write.executor import execute_one
+from copyhold.manager.reconcile.write.options import ExecuteOptions
+from copyhold.manager.reconcile.write.step import Save, settle_outcome
 from copyhold.policy.permits.revocation.emptying import can_be_emptied, emptying_patch, finalizer_patch
 from copyhold.policy.permits.revocation.substitutes import can_substitute, may_have_substitute, may_release_as_parent
-from copyhold.policy.plan.decide import Owner, decide
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.decision import Owner
 from copyhold.policy.ssa.ownership import observe
 
 RECHECK_DELAY = 2.0

@@ -19,7 +19,7 @@ from copyhold.manager.permits.validation.template import KINDS
 from copyhold.policy.account import Accounts, impersonation_denial, resolve_account
 from copyhold.policy.delays import exponential
 from copyhold.policy.indexes import Index
-from copyhold.policy.plan.messages.denials import see_rbac
+from copyhold.policy.read.denials import see_rbac
 
 FIELD = "spec.impersonation"
 

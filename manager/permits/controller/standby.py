@@ -13,10 +13,10 @@ from copyhold.apis.problems import Problem
 from copyhold.manager.permits.controller.reconciler import requested_change
 from copyhold.manager.permits.controller.revoke import revoke
 from copyhold.manager.permits.signing.keys import Keyring
-from copyhold.manager.reconcile.actions.outcome import Outcome
 from copyhold.manager.reconcile.context import Observer, ReconcileContext
-from copyhold.manager.reconcile.state import ParentState
-from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.manager.reconcile.state.inventory import Inventory
+from copyhold.manager.reconcile.state.outcome import Outcome
+from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.policy.permits.phases import annotation
 from copyhold.policy.permits.phases.schedule import ending, holds, seconds_left, standby_delay
 from copyhold.policy.record_index import RecordIndex

@@ -10,7 +10,7 @@ from copyhold.apis.reasons import Reason
 from copyhold.manager.kube.interfaces import Actor
 from copyhold.manager.kube.resources import JOBS
 from copyhold.manager.reconcile.context import ReconcileContext, Result
-from copyhold.manager.reconcile.state import WHOLE, ParentState
+from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
 from copyhold.policy.kube.timestamps import parse_time
 from copyhold.policy.permits.revocation.fail_safe import DELAY, NO_END, armed, finished_at, timers_of
 

@@ -31,8 +31,8 @@ from copyhold.manager.permits.snapshot.layout import Rendered, check_size, has_s
 from copyhold.manager.permits.snapshot.placement import check_secrecy, place_targets
 from copyhold.manager.permits.snapshot.request import PermitRequest
 from copyhold.manager.permits.snapshot.sources import GroupContext, SourceReader
-from copyhold.manager.reconcile.planning.plan_context import PlanContext
-from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.manager.reconcile.read.plan_context import PlanContext
+from copyhold.manager.reconcile.read.sources import Source
 from copyhold.manager.render.documents import Document, Job
 from copyhold.policy.kube.canonical import whole
 from copyhold.policy.permits.continuation import TIME_SHIFT, varied_variables
@@ -42,10 +42,10 @@ from copyhold.policy.permits.phases.snapshot import Snapshot
 from copyhold.policy.permits.revocation.fail_safe import NO_END, with_timers
 from copyhold.policy.permits.succession import first_uid, request_name
 from copyhold.policy.permits.templates.durations import data_refusal, rendered_data
-from copyhold.policy.plan.messages.denials import see_rbac
-from copyhold.policy.plan.messages.failures import located
-from copyhold.policy.plan.placement import check_document
+from copyhold.policy.read.denials import see_rbac
+from copyhold.policy.render.placement import check_document
 from copyhold.policy.ssa.masking import mask_targets
+from copyhold.policy.wording.causes import located
 
 _SPECIFIC_REASONS = frozenset({Reason.SECRET_IN_PLAIN_TARGET, Reason.SNAPSHOT_TOO_LARGE})
 """Reasons that the Ready condition reports unchanged, instead of the reason of the failed step."""

@@ -31,8 +31,8 @@ from copyhold.manager.kube.resources import NAMESPACES
 from copyhold.manager.permits.snapshot.compare import with_returning_fields
 from copyhold.manager.permits.snapshot.kinds import kinds_of
 from copyhold.manager.permits.snapshot.layout import with_targets
-from copyhold.manager.reconcile.planning.plan_context import PlanContext, PlanRequest
-from copyhold.manager.reconcile.planning.planner import Proposal, propose
+from copyhold.manager.reconcile.plan.planner import Proposal, propose
+from copyhold.manager.reconcile.read.plan_context import PlanContext, PlanRequest
 from copyhold.policy.kube.velero import EXCLUDE_LABEL
 from copyhold.policy.permits.booking import after_their_end, awaits_revocation, ending_before, is_freed
 from copyhold.policy.permits.exceptions.other_tools import blocked_tools, refusal
@@ -41,9 +41,9 @@ from copyhold.policy.permits.exceptions.preview import override_texts, read_perm
 from copyhold.policy.permits.permissions.roles import BINDINGS, Binding
 from copyhold.policy.permits.phases.extension import changed_target
 from copyhold.policy.permits.succession import extended_owner
-from copyhold.policy.plan.decide import Decision, Owner, Verb
-from copyhold.policy.plan.messages.remedies import field_taken
+from copyhold.policy.plan.decision import Decision, Owner, Verb
 from copyhold.policy.plan.ownership.precedence import unforceable_conflicts
+from copyhold.policy.plan.remedies import field_taken
 
 MAX_CONCURRENT_DRY_RUNS = 16
 """The maximum number of concurrent dry runs."""

@@ -21,7 +21,7 @@ from copyhold.manager.permits.signing import keys, verify
 from copyhold.manager.permits.snapshot import secrets
 from copyhold.manager.permits.snapshot.compare import CHANGES, key_of, with_fields
 from copyhold.manager.permits.snapshot.layout import targets_of, with_targets
-from copyhold.manager.reconcile.planning.live import CreatedBy
+from copyhold.manager.reconcile.read.live import CreatedBy
 from copyhold.policy.permits.continuation import is_still_rendered
 from copyhold.policy.permits.phases.extension import data_keys, is_extended
 from copyhold.policy.permits.revocation.fail_safe import GROUP_NAME

@@ -14,13 +14,13 @@ from copyhold.manager.permits.snapshot.kinds import DEFINITION, kinds_of
 from copyhold.manager.permits.snapshot.layout import Rendered
 from copyhold.manager.permits.snapshot.request import PermitRequest
 from copyhold.manager.permits.snapshot.sources import GroupContext
-from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.read.plan_context import PlanContext
 from copyhold.manager.render.documents import LAST_APPLIED, Document, Path
 from copyhold.policy.account import Accounts
 from copyhold.policy.accounts_namespace import check_outside
 from copyhold.policy.permits.templates.refused_kinds import is_copyhold_group, why_refused
-from copyhold.policy.plan.order import distinct
-from copyhold.policy.plan.placement import KindInfo, Place, check_document, place
+from copyhold.policy.render.duplicates import distinct
+from copyhold.policy.render.placement import KindInfo, Place, check_document, place
 from copyhold.policy.ssa.masking import is_secret
 from copyhold.policy.ssa.payload import Desired
 from copyhold.policy.tenancy import Unit

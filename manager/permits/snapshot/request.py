@@ -17,7 +17,7 @@ from copyhold.manager.permits.validation.template import KINDS
 from copyhold.policy.account import Accounts, resolve_account
 from copyhold.policy.kube.timestamps import format_time
 from copyhold.policy.permits.templates.durations import default_duration, longest_duration
-from copyhold.policy.plan.decide import Owner
+from copyhold.policy.plan.decision import Owner
 
 
 @value_class

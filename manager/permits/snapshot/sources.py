@@ -16,9 +16,9 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.values import value_class
 from copyhold.manager.kube.interfaces import Actor
 from copyhold.manager.permits.snapshot.request import PermitRequest
-from copyhold.manager.reconcile.applying.denials import Denials
-from copyhold.manager.reconcile.planning.plan_context import PlanContext
-from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.manager.reconcile.read.denials import Denials
+from copyhold.manager.reconcile.read.plan_context import PlanContext
+from copyhold.manager.reconcile.read.sources import Source
 from copyhold.manager.render.documents import LAST_APPLIED, visible
 from copyhold.manager.render.requests import query_problem
 from copyhold.policy.ssa.masking import is_secret

@@ -7,29 +7,23 @@ from weakref import WeakValueDictionary
 from copyhold.apis.meta import Key
 from copyhold.apis.problems import Blocked, Invalid, Rejected, TooLarge
 from copyhold.apis.reasons import Reason
-from copyhold.manager.reconcile.actions.outcome import ExecuteOptions, Outcome
-from copyhold.manager.reconcile.actions.removing import apply_nothing, prepare_release, read_for_release, remove
-from copyhold.manager.reconcile.applying.ssa import (
-    actor_for,
-    check_unchanged,
-    patch,
-    read,
-    repair_ownership,
-    resource_for,
-    try_read,
-)
-from copyhold.manager.reconcile.planning.live import read_metadata
+from copyhold.manager.reconcile.read.actors import actor_for
+from copyhold.manager.reconcile.read.live import read_metadata, resource_for
+from copyhold.manager.reconcile.state.outcome import Outcome
+from copyhold.manager.reconcile.write.options import ExecuteOptions
+from copyhold.manager.reconcile.write.removal_actions import apply_nothing, prepare_release, read_for_release, remove
+from copyhold.manager.reconcile.write.ssa import check_unchanged, patch, read, repair_ownership, try_read
 from copyhold.policy.kube.contents import has_data
 from copyhold.policy.permits.exceptions.end import ended, removal_patch, with_earlier_owners
 from copyhold.policy.permits.exceptions.record import can_record
 from copyhold.policy.permits.revocation.leftovers import UNKNOWN_FIELDS
-from copyhold.policy.plan.decide import Decision, Owner, Verb
-from copyhold.policy.plan.messages.failures import some
-from copyhold.policy.plan.ownership.peers import Proof
-from copyhold.policy.removal.cleanup import release_command
+from copyhold.policy.plan.decision import Decision, Owner, Verb
+from copyhold.policy.plan.peers import Proof
+from copyhold.policy.prune.cleanup import release_command
 from copyhold.policy.ssa.entries import pinned
 from copyhold.policy.ssa.field_values import differences
 from copyhold.policy.ssa.ownership import Live, observe
+from copyhold.policy.wording.lists import some
 
 _ENDING = WeakValueDictionary[tuple[int, Key], asyncio.Lock]()
 """By client and object. Permits that insist are not bound to a version, so two would undo each other's patches."""

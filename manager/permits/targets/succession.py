@@ -8,7 +8,7 @@ from copyhold.apis.kind import Parent
 from copyhold.apis.problems import Blocked, Unavailable
 from copyhold.manager.permits.snapshot import secrets
 from copyhold.manager.permits.snapshot.layout import targets_of
-from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.read.plan_context import PlanContext
 from copyhold.policy.kube.contents import has_data, is_binding
 from copyhold.policy.permits.exceptions.record import can_record
 from copyhold.policy.permits.phases.extension import data_keys
@@ -22,8 +22,8 @@ from copyhold.policy.permits.succession import (
     renders_equally,
     succeeds,
 )
-from copyhold.policy.plan.decide import Item
-from copyhold.policy.plan.ownership.peers import Proof
+from copyhold.policy.plan.decision import Item
+from copyhold.policy.plan.peers import Proof
 from copyhold.policy.ssa.masking import is_secret
 from copyhold.policy.ssa.ownership import Holding
 from copyhold.policy.ssa.payload import Desired

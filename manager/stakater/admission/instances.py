@@ -4,7 +4,7 @@ from copyhold.apis.kind import Kind, Parent
 from copyhold.apis.meta import Manifest
 from copyhold.manager.admission.responses import ALLOWED, deny
 from copyhold.manager.kube.interfaces import ClusterReader
-from copyhold.policy.plan.ownership.restore import arrives_restored
+from copyhold.policy.plan.postponing.restore import arrives_restored
 
 
 class InstanceWebhook:

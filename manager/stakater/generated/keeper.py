@@ -19,10 +19,10 @@ from copyhold.apis.status_format import OldBehaviour, keeps
 from copyhold.manager.common.pacing import gathered
 from copyhold.manager.common.plan_memory import check_kept, keep
 from copyhold.manager.kube.capabilities import CapabilityReader
-from copyhold.manager.reconcile.planning.plan_context import PlanContext
-from copyhold.manager.reconcile.planning.succession import transferring
-from copyhold.manager.reconcile.rendering.rendered import GeneratedValues
-from copyhold.manager.reconcile.rendering.sources import Inputs
+from copyhold.manager.reconcile.plan.succession import transferring
+from copyhold.manager.reconcile.read.plan_context import PlanContext
+from copyhold.manager.reconcile.read.rendered_instance import GeneratedValues
+from copyhold.manager.reconcile.read.sources import Inputs
 from copyhold.manager.render.documents import Document
 from copyhold.manager.render.helm.archives import RETRY, RepositoryUnreachable
 from copyhold.manager.stakater.generated.objects import OwnObjects

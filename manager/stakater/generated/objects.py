@@ -9,11 +9,11 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
 from copyhold.manager.common.pacing import gathered
 from copyhold.manager.kube.interfaces import Resource
-from copyhold.manager.reconcile.applying.denials import Denials
-from copyhold.manager.reconcile.planning.live import current_resource, resource_of
-from copyhold.manager.reconcile.rendering.sources import Inputs
+from copyhold.manager.reconcile.read.denials import Denials
+from copyhold.manager.reconcile.read.live import current_resource, resource_of
+from copyhold.manager.reconcile.read.sources import Inputs
 from copyhold.policy.kube.capabilities import ServedKind
-from copyhold.policy.plan.messages.denials import rbac_argument
+from copyhold.policy.read.denials import rbac_argument
 from copyhold.policy.ssa.masking import is_secret
 from copyhold.policy.ssa.payload import normalise
 from copyhold.policy.stakater.generated.existing import looked_up, without_token, without_unapplied_keys

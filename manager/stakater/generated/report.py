@@ -6,7 +6,7 @@ from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Manifest
 from copyhold.apis.reasons import Reason
 from copyhold.apis.status_format import still_waiting
-from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
+from copyhold.manager.reconcile.read.rendered_instance import RenderedInstance
 from copyhold.policy.stakater.generated.status import reported_warnings, stored_field, warning_messages
 from copyhold.policy.withheld import withhold
 

@@ -15,7 +15,7 @@ from copyhold.apis.record import Record
 from copyhold.apis.stakater.instance import POLICY
 from copyhold.manager.kube.interfaces import Actor, ClusterReader, Resource
 from copyhold.manager.reconcile.context import ReconcileContext
-from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.policy.account import account
 from copyhold.policy.ssa.ownership import controller_of
 from copyhold.policy.stakater.frozen import left_by_template_operator

@@ -3,13 +3,13 @@
 from collections.abc import Mapping
 
 from copyhold.apis.meta import Key
-from copyhold.manager.reconcile.applying.apply import Save
 from copyhold.manager.reconcile.context import ReconcileContext, Result
-from copyhold.manager.reconcile.planning.plan_context import PlanRequest
-from copyhold.manager.reconcile.planning.planner import propose_nothing
-from copyhold.manager.reconcile.pruning.prune import prune_all
-from copyhold.manager.reconcile.state import ParentState
-from copyhold.policy.plan.decide import Decision
+from copyhold.manager.reconcile.plan.planner import propose_nothing
+from copyhold.manager.reconcile.prune.step import prune_all
+from copyhold.manager.reconcile.read.plan_context import PlanRequest
+from copyhold.manager.reconcile.state.parent_state import ParentState
+from copyhold.manager.reconcile.write.step import Save
+from copyhold.policy.plan.decision import Decision
 from copyhold.policy.plan.order import Plan
 from copyhold.policy.stakater.v1deletion import has_same_parents, leave
 

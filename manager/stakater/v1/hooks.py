@@ -2,7 +2,7 @@
 
 from copyhold.manager.reconcile.context import ReconcileContext
 from copyhold.manager.reconcile.hooks import Hooks
-from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.manager.stakater.v1.adopt import adopt
 from copyhold.manager.stakater.v1.finalize import finalize
 from copyhold.manager.stakater.v1.kept import disown_kept

@@ -4,12 +4,12 @@ import structlog
 
 from copyhold.apis.problems import Problem
 from copyhold.manager.common.pacing import gathered
-from copyhold.manager.reconcile.applying.ssa import patch, read_unchanged_metadata
 from copyhold.manager.reconcile.context import ReconcileContext
-from copyhold.manager.reconcile.planning.plan_context import PlanRequest
-from copyhold.manager.reconcile.planning.planner import propose_nothing
-from copyhold.manager.reconcile.state import ParentState
-from copyhold.policy.plan.decide import Decision, Owner
+from copyhold.manager.reconcile.plan.planner import propose_nothing
+from copyhold.manager.reconcile.read.plan_context import PlanRequest
+from copyhold.manager.reconcile.state.parent_state import ParentState
+from copyhold.manager.reconcile.write.ssa import patch, read_unchanged_metadata
+from copyhold.policy.plan.decision import Decision, Owner
 from copyhold.policy.ssa.entries import pinned
 from copyhold.policy.ssa.ownership import without_owner
 from copyhold.policy.stakater.kept import REFERENCES_CHECKED, is_kept, needs_reference_check, own_controller

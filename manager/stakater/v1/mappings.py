@@ -8,13 +8,13 @@ from copyhold.apis.problems import Blocked, Problem
 from copyhold.apis.reasons import Reason
 from copyhold.apis.stakater.template import Mapping
 from copyhold.apis.values import value_class
-from copyhold.manager.reconcile.rendering.rendered import MappedObject
+from copyhold.manager.reconcile.read.rendered_instance import MappedObject
 from copyhold.manager.render.documents import Document
 from copyhold.manager.stakater.errors import with_reason
 from copyhold.manager.stakater.v1.request import RenderRequest
 from copyhold.manager.stakater.v1.sources import SourceObjects
 from copyhold.policy.copies import copy_of
-from copyhold.policy.plan.sources.feedback import is_ancestor, screen
+from copyhold.policy.plan.feedback import is_ancestor, screen
 from copyhold.policy.ssa.lineage import Lineage, query_id
 from copyhold.policy.stakater.tenants import check_mapping
 

@@ -7,7 +7,7 @@ from copyhold.apis.problems import Blocked, Invalid, Problem
 from copyhold.apis.reasons import Reason
 from copyhold.apis.stakater.template import SetValue
 from copyhold.manager.common.pacing import gathered
-from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.read.plan_context import PlanContext
 from copyhold.manager.render.documents import ChartJob, ChartTexts, Document
 from copyhold.manager.render.helm.chart import ChartRef, Release
 from copyhold.manager.render.helm.lookup import Lookup

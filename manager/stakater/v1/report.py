@@ -13,8 +13,8 @@ from copyhold.apis.problems import Invalid, Problem
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED, Record
 from copyhold.apis.values import value_class
-from copyhold.manager.reconcile.rendering.rendered import MappedObject, RenderedInstance
-from copyhold.manager.reconcile.reporting.status import StatusInput, condition, conditions, failed_to, line, next_parents
+from copyhold.manager.reconcile.read.rendered_instance import MappedObject, RenderedInstance
+from copyhold.manager.reconcile.report.status import StatusInput, condition, conditions, failed_to, line, next_parents
 from copyhold.manager.stakater.generated.report import rendering_fields, warnings
 from copyhold.policy.stakater.frozen import frozen_namespaces
 from copyhold.policy.stakater.hashes import manifests_hash, mapping_hash

@@ -4,7 +4,7 @@ from copyhold.apis.meta import ACCOUNTS_NAMESPACE, Manifest
 from copyhold.apis.problems import Blocked, Problem
 from copyhold.apis.reasons import Reason
 from copyhold.apis.values import value_class
-from copyhold.manager.reconcile.rendering.sources import Inputs, Source
+from copyhold.manager.reconcile.read.sources import Inputs, Source
 from copyhold.manager.stakater.errors import with_reason
 
 

@@ -12,7 +12,7 @@ from copyhold.apis.problems import Invalid, Problem, Unavailable
 from copyhold.apis.reasons import Reason
 from copyhold.apis.stakater.v2template import KIND, Helm, ParameterType, TemplateSpec
 from copyhold.manager.kube.interfaces import Actor
-from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.read.plan_context import PlanContext
 from copyhold.manager.stakater.library import library
 from copyhold.manager.stakater.v2.documents import GOTEMPLATE, VALUES, Engines, TemplateData
 from copyhold.manager.stakater.v2.values import check_secrets

@@ -7,13 +7,13 @@ from copyhold.apis.meta import Key
 from copyhold.apis.problems import Blocked, Gone, Problem, Stale
 from copyhold.apis.reasons import Reason
 from copyhold.apis.values import value_class
-from copyhold.manager.reconcile.applying.denials import Denials
-from copyhold.manager.reconcile.applying.ssa import dry_run as ask
 from copyhold.manager.reconcile.context import ReconcileContext, Wait
-from copyhold.manager.reconcile.planning.live import resource_of
-from copyhold.manager.reconcile.planning.plan_context import UnitProblem
-from copyhold.manager.reconcile.planning.planner import Proposal
-from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.read.denials import Denials
+from copyhold.manager.reconcile.read.live import resource_of
+from copyhold.manager.reconcile.read.plan_context import UnitProblem
+from copyhold.manager.reconcile.write.ssa import dry_run as ask
+from copyhold.policy.plan.decision import Decision, Verb
 from copyhold.policy.plan.order import Plan
 
 WAITS = frozenset({Reason.FOREIGN, Reason.PROTECTED, Reason.TAKEN_OVER})

@@ -11,11 +11,11 @@ from copyhold.apis.record import Record
 from copyhold.apis.values import value_class
 from copyhold.manager.kube.interfaces import Actor, Cluster, Resource
 from copyhold.manager.reconcile.context import ReconcileContext
-from copyhold.manager.reconcile.planning.live import current_resource, resource_of
-from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
-from copyhold.manager.reconcile.rendering.sources import Source
-from copyhold.manager.reconcile.state import ParentState
-from copyhold.manager.reconcile.storage.recover import recover
+from copyhold.manager.reconcile.read.live import current_resource, resource_of
+from copyhold.manager.reconcile.read.rendered_instance import RenderedInstance
+from copyhold.manager.reconcile.read.sources import Source
+from copyhold.manager.reconcile.state.parent_state import ParentState
+from copyhold.manager.reconcile.state.recover import recover
 from copyhold.policy.account import account
 from copyhold.policy.kube.jsonpath import VisitBudget
 from copyhold.policy.stakater.outputs import MAX_VISITS, Extracted, context_of, extract, join_outputs, sources, visible_parameters

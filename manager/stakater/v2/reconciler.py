@@ -19,35 +19,27 @@ from copyhold.apis.meta import Key, Manifest
 from copyhold.apis.problems import Problem, Unavailable
 from copyhold.apis.reasons import Reason
 from copyhold.apis.stakater.v2status import FallbackReason
-from copyhold.manager.reconcile.applying.apply import (
-    MAX_ATTEMPTS,
-    ApplyHooks,
-    apply_plan,
-    emit_ready_event,
-    finish,
-    plan_targets,
-    retry_delay,
-    set_finalizer,
-    throttle_repairs,
-)
 from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.finalize import give_up_without_account
 from copyhold.manager.reconcile.interruption import Interruption
-from copyhold.manager.reconcile.planning.planner import Proposal
-from copyhold.manager.reconcile.pruning.finalize import give_up_without_account
-from copyhold.manager.reconcile.pruning.prune import prune, prune_all
-from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
-from copyhold.manager.reconcile.state import WHOLE, ParentState
-from copyhold.manager.reconcile.storage.inventory import without_inventory
+from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.prune.step import prune, prune_all
+from copyhold.manager.reconcile.read.rendered_instance import RenderedInstance
+from copyhold.manager.reconcile.report.events import emit_ready_event
+from copyhold.manager.reconcile.state.inventory import without_inventory
+from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
+from copyhold.manager.reconcile.write.backoff import retry_delay, throttle_repairs
+from copyhold.manager.reconcile.write.finalizer import finish, set_finalizer
+from copyhold.manager.reconcile.write.step import MAX_ATTEMPTS, ApplyHooks, apply_plan, plan_targets
 from copyhold.manager.stakater.library import library, unenforced
 from copyhold.manager.stakater.v2.dryrun import DryRunVerdict, dry_run
 from copyhold.manager.stakater.v2.outputs import OutputValues, discover, parameters_of, read_outputs
 from copyhold.manager.stakater.v2.report import build_status, resolved_parameters
 from copyhold.policy.kube.contents import has_data
 from copyhold.policy.kube.timestamps import format_time
-from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.plan.decision import Decision, Verb
 from copyhold.policy.plan.order import Plan, in_apply_order
-from copyhold.policy.plan.writing.backoff import FORBIDDEN_CAP
-from copyhold.policy.removal.evidence import NO_APPLIES
+from copyhold.policy.prune.evidence import NO_APPLIES
 from copyhold.policy.stakater.frozen import mode
 from copyhold.policy.stakater.v2status import (
     Stage,
@@ -63,6 +55,7 @@ from copyhold.policy.stakater.v2status import (
     undisposed,
 )
 from copyhold.policy.withheld import withhold
+from copyhold.policy.write.backoff import FORBIDDEN_CAP
 
 log = structlog.get_logger("copyhold")
 

@@ -14,9 +14,9 @@ from copyhold.apis.problems import Blocked, Invalid, Problem
 from copyhold.apis.reasons import Reason
 from copyhold.apis.stakater.v2template import KIND, TemplateSpec
 from copyhold.apis.status_format import OldBehaviour, keeps
-from copyhold.manager.reconcile.planning.plan_context import PlanContext
-from copyhold.manager.reconcile.rendering.rendered import RenderedInstance, ResolvedParameter
-from copyhold.manager.reconcile.rendering.sources import Inputs
+from copyhold.manager.reconcile.read.plan_context import PlanContext
+from copyhold.manager.reconcile.read.rendered_instance import RenderedInstance, ResolvedParameter
+from copyhold.manager.reconcile.read.sources import Inputs
 from copyhold.manager.render.documents import Document
 from copyhold.manager.stakater.generated.keeper import keeper_for
 from copyhold.manager.stakater.library import library

@@ -7,9 +7,9 @@ from typing import Any
 from copyhold.apis.meta import Manifest, text_at
 from copyhold.apis.stakater.v2status import MATCHED_MAX
 from copyhold.apis.status_format import OldBehaviour, keeps
-from copyhold.manager.reconcile.rendering.rendered import RenderedInstance, ResolvedParameter
-from copyhold.manager.reconcile.reporting.status import next_parents
-from copyhold.manager.reconcile.state import ParentState
+from copyhold.manager.reconcile.read.rendered_instance import RenderedInstance, ResolvedParameter
+from copyhold.manager.reconcile.report.status import next_parents
+from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.manager.stakater.generated.report import rendering_fields, warnings
 from copyhold.manager.stakater.v2.outputs import OutputValues
 from copyhold.policy.stakater.outputs import text

@@ -12,10 +12,10 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.values import value_class
 from copyhold.manager.kube.interfaces import Resource
 from copyhold.manager.kube.resources import NAMESPACES, SERVICE_ACCOUNTS
-from copyhold.manager.reconcile.rendering.sources import Inputs, Source
+from copyhold.manager.reconcile.read.sources import Inputs, Source
 from copyhold.manager.stakater.errors import with_reason
 from copyhold.policy.account import Accounts, resolve_account
-from copyhold.policy.plan.sources.feedback import Screened, screen
+from copyhold.policy.plan.feedback import Screened, screen
 from copyhold.policy.ssa.lineage import query_id
 from copyhold.policy.stakater.keys import text as text_of
 from copyhold.policy.stakater.v2sources import (

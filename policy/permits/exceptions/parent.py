@@ -22,11 +22,11 @@ from copyhold.policy.permits.exceptions.record import (
     present,
     records_of,
 )
+from copyhold.policy.plan.apply_body import PreparedApply
 from copyhold.policy.plan.decision import Decision, Item, Owner
 from copyhold.policy.plan.exception_hooks import ExceptionHooks, RecordPatch
 from copyhold.policy.plan.ownership.precedence import unforceable_conflicts
 from copyhold.policy.plan.ownership.ranking import ParentOf
-from copyhold.policy.plan.writing.apply_body import PreparedApply
 from copyhold.policy.ssa.entries import entries_of, own_entry, pinned, with_entries
 from copyhold.policy.ssa.field_sets import Field, fields_of, named, readable
 from copyhold.policy.ssa.field_values import MISSING, differences, stored_at

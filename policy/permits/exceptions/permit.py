@@ -26,12 +26,11 @@ from copyhold.policy.permits.exceptions.record import (
     writer_of,
 )
 from copyhold.policy.permits.succession import in_one_chain
+from copyhold.policy.plan.apply_body import PreparedApply
 from copyhold.policy.plan.decision import Decision, Item, Owner
 from copyhold.policy.plan.exception_hooks import ExceptionHooks
-from copyhold.policy.plan.messages.failures import some
 from copyhold.policy.plan.ownership.precedence import locks
 from copyhold.policy.plan.ownership.ranking import ParentOf
-from copyhold.policy.plan.writing.apply_body import PreparedApply
 from copyhold.policy.ssa.entries import entries_of, entries_patch, is_own, pinned, unknown_entry, with_owned
 from copyhold.policy.ssa.field_sets import (
     Field,
@@ -49,6 +48,7 @@ from copyhold.policy.ssa.overriding import changed_fields
 from copyhold.policy.ssa.permit_marks import permit_marks
 from copyhold.policy.ssa.transfer import rendered
 from copyhold.policy.ssa.writers import without_marks
+from copyhold.policy.wording.lists import some
 
 _INDEPENDENT_FIELDS = frozenset({("", "ConfigMap"), ("", "Namespace"), ("", "ResourceQuota")})
 """In any other kind, a new value of one field can make the earlier value of another invalid, as a request does with a limit."""

@@ -13,7 +13,7 @@ from copyhold.policy.permits.permissions.grants import ALL, ANYBODY, overlaps
 from copyhold.policy.permits.phases.extension import data_keys, ends_with, extended_name
 from copyhold.policy.permits.phases.schedule import ENDED, GIVING, UNDECIDED
 from copyhold.policy.permits.templates.parameters import strings_in_params
-from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.wording.lists import some
 
 
 def overlap_warnings(permit: Manifest, others: Iterable[Manifest], now: datetime) -> list[str]:

@@ -12,7 +12,7 @@ from copyhold.policy.kube.timestamps import parse_time
 from copyhold.policy.permits.approval.actors import requester_of, same
 from copyhold.policy.permits.audit.trail import end_entry
 from copyhold.policy.permits.errors import Refused
-from copyhold.policy.plan.messages.failures import some
+from copyhold.policy.wording.lists import some
 
 OVERLAP = timedelta(minutes=5)
 """How long before its start a follow-up is activated. A restart of the controller in that time causes no gap."""

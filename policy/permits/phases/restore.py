@@ -6,7 +6,7 @@ from copyhold.apis.copyhold.resourcepermit import KIND
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Manifest
 from copyhold.policy.kube.timestamps import parse_time
-from copyhold.policy.plan.ownership.restore import arrives_restored, is_restored
+from copyhold.policy.plan.postponing.restore import arrives_restored, is_restored
 
 ADMISSION_TIME = timedelta(minutes=2)
 """The longest time between the signature of a request and its creation. The API server ends a request after one minute."""

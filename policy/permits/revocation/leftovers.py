@@ -23,8 +23,8 @@ from copyhold.policy.kube.cluster_objects import belongs_to_cluster
 from copyhold.policy.kube.contents import STORAGE_KINDS
 from copyhold.policy.kube.timestamps import parse_time
 from copyhold.policy.kube.velero import RESTORE_LABEL
-from copyhold.policy.plan.decide import Decision, Item, Verb
-from copyhold.policy.plan.ownership.peers import Proof
+from copyhold.policy.plan.decision import Decision, Item, Verb
+from copyhold.policy.plan.peers import Proof
 from copyhold.policy.ssa.permit_marks import PermitMarks
 
 UNKNOWN_POLICY = "an earlier release wrote it, so its policy.deletion is unknown: delete it, or keep it"

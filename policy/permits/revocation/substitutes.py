@@ -4,7 +4,7 @@ from copyhold.apis.copyhold.globaltenantresource import KIND as GLOBAL
 from copyhold.apis.kind import Parent
 from copyhold.apis.record import Record
 from copyhold.policy.plan.decision import Decision, Verb
-from copyhold.policy.plan.ownership.peers import Proof
+from copyhold.policy.plan.peers import Proof
 
 
 def may_have_substitute(permit: Parent, record: Record) -> bool:

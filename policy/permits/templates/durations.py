@@ -7,8 +7,8 @@ from copyhold.apis.copyhold.permittemplate import DEFAULT_LIMIT
 from copyhold.apis.intent import Creation, Deletion, Group
 from copyhold.apis.meta import Key, Manifest, Ref
 from copyhold.policy.kube.contents import is_generated, is_stateless
-from copyhold.policy.plan.messages.failures import some
 from copyhold.policy.rbac.needs import target_kind
+from copyhold.policy.wording.lists import some
 
 
 def longest_duration(spec: Manifest) -> str | None:

@@ -9,9 +9,9 @@ from dataclasses import replace
 from copyhold.apis.intent import Creation, Identity
 from copyhold.apis.meta import Manifest, text_at
 from copyhold.apis.values import value_class
-from copyhold.policy.plan.messages.denials import see_rbac
 from copyhold.policy.rbac.needs import Outline, target_kind, targets_of
 from copyhold.policy.rbac.placeholders import is_fixed, placeholder
+from copyhold.policy.read.denials import see_rbac
 
 LIMIT = 5
 """How many targets are checked, and how many values of a parameter. A tenant chooses the size of a template."""

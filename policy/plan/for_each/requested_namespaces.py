@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 from copyhold.apis.problems import Problem
 from copyhold.apis.reasons import Reason
-from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.plan.decision import Decision, Verb
 
 
 def outside_foreign_namespaces(decisions: Sequence[Decision]) -> Sequence[Decision]:

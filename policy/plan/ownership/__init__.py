@@ -1,1 +1,1 @@
-"""Decides whose object a target is, and how it changes hands."""
+"""Decides whose object a target is."""

@@ -12,10 +12,10 @@ from copyhold.apis.record import Record
 from copyhold.apis.seen import ConflictBasis
 from copyhold.policy.kube.contents import has_data
 from copyhold.policy.plan.decision import Decision, Item, Owner, Verb
-from copyhold.policy.plan.messages.failures import some
 from copyhold.policy.ssa.agreement import disputed
 from copyhold.policy.ssa.ownership import Holding, Live
 from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.wording.lists import some
 
 
 def possibly_joinable(item: Item) -> tuple[Holding, ...]:

@@ -17,7 +17,7 @@ from copyhold.apis.copyhold.resourcepermit import runner_of
 from copyhold.apis.intent import Identity
 from copyhold.apis.kind import EVERY, Parent, parents
 from copyhold.policy.plan.decision import Item
-from copyhold.policy.plan.ownership.peers import Peer, Precedence
+from copyhold.policy.plan.peers import Peer, Precedence
 from copyhold.policy.ssa.ownership import MANAGER_PREFIX, Holding
 from copyhold.policy.tenancy import Tenancy
 

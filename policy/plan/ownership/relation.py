@@ -3,9 +3,9 @@
 from enum import Enum, auto
 
 from copyhold.policy.plan.decision import Item, Owner
-from copyhold.policy.plan.ownership.peers import Proof
 from copyhold.policy.plan.ownership.precedence import is_evicting
 from copyhold.policy.plan.ownership.provenance import is_managed, restored_origin, was_created
+from copyhold.policy.plan.peers import Proof
 
 
 class Relation(Enum):

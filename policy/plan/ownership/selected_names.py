@@ -10,11 +10,9 @@ from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Manifest
 from copyhold.apis.record import Record
 from copyhold.policy.plan.decision import Item
-from copyhold.policy.plan.ownership.peers import Precedence, Proof
-from copyhold.policy.ssa.agreement import differences
+from copyhold.policy.plan.peers import Precedence, Proof
 from copyhold.policy.ssa.fields import at
 from copyhold.policy.ssa.ownership import Holding
-from copyhold.policy.ssa.payload import Desired
 
 
 def is_selected(group: Group, manifest: Manifest, *, is_copy: bool) -> bool:
@@ -25,13 +23,6 @@ def is_selected(group: Group, manifest: Manifest, *, is_copy: bool) -> bool:
     copies = (query.copy_name or query.name for query in group.copies)
     stated = copies if is_copy else (at(target, ("metadata", "name")) for target in group.targets)
     return at(manifest, ("metadata", "name")) not in stated
-
-
-def added_by_selection(first: Desired, second: Desired) -> str:
-    """The first path at which a selected rendering differs from a stated one with content, in the same parent. Otherwise ""."""
-    stated = second if first.selected else first
-    has_content = bool(stated.manifest.keys() - {"apiVersion", "kind", "metadata"})
-    return next(differences(first.manifest, second.manifest), "")[1:] if has_content and first.selected != second.selected else ""
 
 
 def creators_to_check(item: Item, parent: Parent) -> list[Holding]:

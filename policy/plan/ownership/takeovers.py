@@ -8,10 +8,10 @@ from copyhold.apis.record import MESSAGE_LIMIT, Record
 from copyhold.policy.kube.conditions import cut
 from copyhold.policy.kube.contents import has_values
 from copyhold.policy.plan.decision import Item
-from copyhold.policy.plan.messages.failures import some
 from copyhold.policy.ssa.ownership import Live
 from copyhold.policy.ssa.take_over import HELM_RELEASE
 from copyhold.policy.ssa.writers import HELM, Role, Writer
+from copyhold.policy.wording.lists import some
 
 
 def _may_be_taken(record: Record | None) -> bool:

@@ -8,12 +8,12 @@ from copyhold.apis.problems import Invalid
 from copyhold.apis.reasons import Reason
 from copyhold.apis.values import value_class
 from copyhold.policy.kube.contents import grants_access, is_binding
-from copyhold.policy.plan.messages.failures import some
 from copyhold.policy.ssa.masking import is_secret
 from copyhold.policy.stakater.generated.changes import KeptFields, after_edit
 from copyhold.policy.stakater.generated.fields import Objects, RenderedObject, changed_paths, key_of
 from copyhold.policy.stakater.generated.status import MAX_NAME_LENGTH, MAX_NAMED, field_names
 from copyhold.policy.stakater.generated.stored import StoredRendering
+from copyhold.policy.wording.lists import some
 
 _Subject = tuple[str, str, str]
 

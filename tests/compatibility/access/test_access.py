@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 
 from copyhold.manager.app.inprocess import rest
-from copyhold.policy.inventory.items import records_of
-from copyhold.policy.inventory.shards import Shard, decode
+from copyhold.policy.state.items import records_of
+from copyhold.policy.state.shards import Shard, decode
 from tests.compatibility.access.record import FAIL_SAFE, SPACES, item, job_of, member_label, shared_by_namespaces
 from tests.compatibility.changes.record import FORMS, parent
 from tests.compatibility.folder import name, unpack

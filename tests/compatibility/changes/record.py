@@ -3,7 +3,7 @@
 from functools import partial
 from pathlib import Path
 
-from copyhold.policy.inventory.layout import INLINE
+from copyhold.policy.state.layout import INLINE
 from tests.compatibility.controller import controller, load
 from tests.compatibility.features.record import change, wait_for
 from tests.compatibility.record_data import NAMESPACE, is_ready, record

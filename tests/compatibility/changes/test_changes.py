@@ -5,8 +5,8 @@ from functools import partial
 import pytest
 
 from copyhold.apis.meta import PROMOTE_ROLLOUT
-from copyhold.policy.inventory.items import records_of
-from copyhold.policy.inventory.shards import Shard, decode
+from copyhold.policy.state.items import records_of
+from copyhold.policy.state.shards import Shard, decode
 from tests.compatibility.changes.record import FORMS, parent
 from tests.compatibility.features.record import wait_for
 from tests.compatibility.folder import name, unpack

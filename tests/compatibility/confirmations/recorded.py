@@ -14,7 +14,7 @@ from pathlib import Path
 import yaml
 
 from copyhold.apis.reasons import Reason
-from copyhold.policy.inventory.items import records_of
+from copyhold.policy.state.items import records_of
 from tests.compatibility.record_data import NAMESPACE
 from tests.support.api import Manifest, ref
 from tests.support.stage import VERSION

@@ -24,9 +24,9 @@ from copyhold.manager.render.coercion import Schemas
 from copyhold.manager.render.pool import Renderer
 from copyhold.manager.stakater.families import DROP_IN
 from copyhold.policy.account import Accounts
-from copyhold.policy.inventory.shards import Shard
-from copyhold.policy.inventory.writes import StoredInventory, plan_write
 from copyhold.policy.settings import assumed_settings
+from copyhold.policy.state.shards import Shard
+from copyhold.policy.state.writes import StoredInventory, plan_write
 from tests.realserver.access import Access
 from tests.support import templates
 from tests.support.api import Api, ref

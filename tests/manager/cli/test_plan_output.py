@@ -19,8 +19,8 @@ from copyhold.manager.cli.plan_output.markdown import comment, failure_comment
 from copyhold.manager.client.inspect.plan_report import Claims, Omission, PlannedTarget, PlanReport, PlanState, Wait
 from copyhold.manager.client.inspect.waits import while_cordoned
 from copyhold.manager.dryrun.preview import FieldChange, Preview
-from copyhold.manager.reconcile.planning.plan_context import UnitProblem
-from copyhold.policy.plan.decide import PRUNES, Decision, Verb
+from copyhold.manager.reconcile.read.plan_context import UnitProblem
+from copyhold.policy.plan.decision import PRUNES, Decision, Verb
 from copyhold.policy.rbac.permissions import Permission
 from tests.support.build import item, live, parent, record, want
 

@@ -15,9 +15,9 @@ from copyhold.apis.record import Record
 from copyhold.manager.cli.commands import main
 from copyhold.manager.dryrun.files import parse
 from copyhold.manager.dryrun.template_outline import outlined
-from copyhold.policy.inventory.items import status_items
 from copyhold.policy.rbac.needs import Outline, ResourceName, needs, written_kinds
 from copyhold.policy.rbac.permissions import WATCHED
+from copyhold.policy.state.items import status_items
 from tests.support.api import ref
 from tests.support.printed_rbac import printed_rbac
 

@@ -10,7 +10,7 @@ from copyhold.manager.cli.status.text import lines
 from copyhold.manager.client.overview.controller_health import ControllerHealth, Health
 from copyhold.manager.transport.agent import VERSION
 from copyhold.policy.findings.collect import findings
-from copyhold.policy.plan.messages.parts import Failure
+from copyhold.policy.report.failure_parts import Failure
 from tests.support.policy.findings import BROKEN, CASES, NOW, permit, subject
 
 

@@ -14,10 +14,10 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
 from copyhold.manager.cli.up_dashboard import ActivityLine, LastActivity, ParentRow, TargetRow, Watcher, board, rows, short_age
 from copyhold.manager.kube.interfaces import Cluster, Resource
-from copyhold.manager.reconcile.actions.outcome import Outcome
-from copyhold.manager.reconcile.state import ParentState
-from copyhold.manager.reconcile.storage.inventory import Inventory
-from copyhold.policy.plan.decide import Decision, Item, Verb
+from copyhold.manager.reconcile.state.inventory import Inventory
+from copyhold.manager.reconcile.state.outcome import Outcome
+from copyhold.manager.reconcile.state.parent_state import ParentState
+from copyhold.policy.plan.decision import Decision, Item, Verb
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 KEY = Key("", "ConfigMap", "a", "x")

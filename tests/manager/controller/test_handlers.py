@@ -14,7 +14,7 @@ from copyhold.manager.controller.handlers import EventHandlers
 from copyhold.manager.controller.queue import Queue
 from copyhold.manager.controller.triggers import Triggers
 from copyhold.manager.kube.interfaces import Event
-from copyhold.manager.reconcile.planning.index import TargetIndex
+from copyhold.manager.reconcile.read.index import TargetIndex
 
 ALL = "*"
 

@@ -13,10 +13,10 @@ from copyhold.manager.controller.cache import Cache
 from copyhold.manager.controller.source_watches import SourceWatches
 from copyhold.manager.controller.triggers import Triggers
 from copyhold.manager.kube.interfaces import Event, Resource
-from copyhold.manager.reconcile.planning.plan_context import NO_UNIT
-from copyhold.manager.reconcile.rendering.sources import Source
-from copyhold.manager.reconcile.storage.packed import packed, unpacked
-from copyhold.policy.plan.messages.hints import scope_hints
+from copyhold.manager.reconcile.read.plan_context import NO_UNIT
+from copyhold.manager.reconcile.read.sources import Source
+from copyhold.manager.reconcile.state.packed import packed, unpacked
+from copyhold.policy.render.hints import scope_hints
 from copyhold.policy.tenancy import select
 from tests.support.build import parent, record, want
 from tests.support.manager.triggers import ALL, EVERY, GOLD, READY, local, scene, selecting, space, tenant

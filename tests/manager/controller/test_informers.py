@@ -17,7 +17,7 @@ from copyhold.manager.controller.target_watch import TargetWatch
 from copyhold.manager.controller.triggers import Triggers
 from copyhold.manager.kube.interfaces import Cluster, Event, Listing, Resource
 from copyhold.manager.kube.resources import NAMESPACES
-from copyhold.manager.reconcile.planning.index import TargetIndex
+from copyhold.manager.reconcile.read.index import TargetIndex
 from copyhold.policy.ssa.ownership import Live
 from tests.support.build import live
 

@@ -10,12 +10,12 @@ from copyhold.apis.record import Record
 from copyhold.manager.app.wiring import WiredController
 from copyhold.manager.controller.controller import Controller
 from copyhold.manager.kube.interfaces import Cluster, Resource
-from copyhold.manager.reconcile.actions.outcome import Outcome
-from copyhold.manager.reconcile.state import ParentState
-from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.manager.reconcile.state.inventory import Inventory
+from copyhold.manager.reconcile.state.outcome import Outcome
+from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.manager.render.coercion import Schemas
 from copyhold.manager.render.pool import Renderer
-from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.plan.decision import Decision, Verb
 from copyhold.policy.settings import ControllerSettings
 from copyhold.policy.ssa.ownership import Live
 from tests.support.build import ME, OTHER, hold, item, live, parent, record, want

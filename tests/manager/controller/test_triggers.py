@@ -14,9 +14,9 @@ from copyhold.apis.record import Record
 from copyhold.apis.stakater import V1, V2
 from copyhold.manager.controller.triggers import namespace_of
 from copyhold.manager.kube.interfaces import Resource
-from copyhold.manager.reconcile.planning.plan_context import UnitProblem
-from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
-from copyhold.manager.reconcile.rendering.sources import Source
+from copyhold.manager.reconcile.read.plan_context import UnitProblem
+from copyhold.manager.reconcile.read.rendered_instance import RenderedInstance
+from copyhold.manager.reconcile.read.sources import Source
 from copyhold.policy.ssa.ownership import Live
 from copyhold.policy.tenancy import TenantSource, as_member
 from tests.support.build import FIELDS, OTHER, hold, live, parent, record, want

@@ -19,7 +19,7 @@ from copyhold.manager.dryrun.overlay import Overlay, apply_file
 from copyhold.manager.kube.interfaces import Resource
 from copyhold.manager.render.coercion import Schemas
 from copyhold.policy.accounts_namespace import is_accounts_namespace
-from copyhold.policy.plan.placement import NEEDED_VERBS
+from copyhold.policy.render.placement import NEEDED_VERBS
 from tests.support.api import Api
 
 CONFIG_MAP = Resource("", "v1", "ConfigMap", "configmaps", True)

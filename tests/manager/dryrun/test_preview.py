@@ -10,7 +10,7 @@ from copyhold.apis.meta import MANAGED, PARENT_PREFIX, Manifest
 from copyhold.apis.reasons import Reason
 from copyhold.manager.dryrun.folder import Folder, Found
 from copyhold.manager.dryrun.preview import FieldChange, OfflinePreview, Preview, changes
-from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.plan.decision import Decision, Verb
 from copyhold.policy.ssa.ownership import observe
 from copyhold.policy.ssa.payload import payload
 from copyhold.policy.ssa.simulate import fields_lost_on_release, held_by_others, same, simulate_apply

@@ -21,13 +21,13 @@ from copyhold.manager.client.inspect.plan import Planner, plan, select_parents
 from copyhold.manager.client.inspect.plan_report import COUNTS, PlannedTarget, PlanReport, PlanState, exit_code, summary
 from copyhold.manager.dryrun.folder import Folder, Found, openapi
 from copyhold.manager.dryrun.preview import FieldChange, OfflinePreview, Preview
-from copyhold.manager.reconcile.planning.plan_context import UnitProblem
+from copyhold.manager.reconcile.read.plan_context import UnitProblem
 from copyhold.manager.render.coercion import Schemas
 from copyhold.manager.render.pool import Renderer
 from copyhold.policy.account import Accounts
-from copyhold.policy.inventory.items import status_items
-from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.plan.decision import Decision, Verb
 from copyhold.policy.settings import assumed_settings
+from copyhold.policy.state.items import status_items
 from tests.support.api import ref
 from tests.support.build import ME, OWNER, applied, entry, item, live, parent, record, stored, want
 from tests.support.stage import Stage, config_map, group

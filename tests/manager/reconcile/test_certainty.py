@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 
 from copyhold.apis.record import SHARED
-from copyhold.manager.reconcile.planning.plan_context import UnitProblem
-from copyhold.manager.reconcile.pruning.certainty import confirm_removals
+from copyhold.manager.reconcile.prune.consistent_reads import confirm_removals
+from copyhold.manager.reconcile.read.plan_context import UnitProblem
 from copyhold.policy.tenancy import tenancy
 from tests.support.build import ME, parent, want
 from tests.support.policy.tenancy import WORLD, space, tenant

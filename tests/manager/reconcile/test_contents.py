@@ -4,10 +4,10 @@ import pytest
 
 from copyhold.apis.meta import MANAGED, ORPHANED
 from copyhold.apis.problems import Forbidden, Gone
-from copyhold.manager.reconcile.applying.ssa import actor_for
-from copyhold.manager.reconcile.pruning.contents import OtherContents, live_contents, recorded_in
+from copyhold.manager.reconcile.plan.contents import OtherContents, live_contents, recorded_in
+from copyhold.manager.reconcile.read.actors import actor_for
+from copyhold.policy.prune.containers import Stay
 from copyhold.policy.record_index import RecordIndex
-from copyhold.policy.removal.containers import Stay
 from tests.support.build import ME, OTHER, OWNER, parent, record, want
 from tests.support.pruning import ACCOUNT, CONTROLLER, MAP, NOW
 from tests.support.removals import CRD, DATABASE, SPACE, Read, RemovalScene, served

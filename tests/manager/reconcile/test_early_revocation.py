@@ -11,11 +11,11 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import PendingChange
 from copyhold.manager.common.plan_memory import PlanMemory
 from copyhold.manager.reconcile.interruption import Interruption
-from copyhold.manager.reconcile.pruning import early_revocation
-from copyhold.manager.reconcile.pruning.early_revocation import revoke_early_without_saving, revoking_if_slow
+from copyhold.manager.reconcile.prune import withdrawn_access as early_revocation
+from copyhold.manager.reconcile.prune.withdrawn_access import revoke_early_without_saving, revoking_if_slow
 from copyhold.manager.transport.client import REVOKING
 from copyhold.policy.plan.decision import Decision, Item, Verb
-from copyhold.policy.removal.budget import FLOOR
+from copyhold.policy.prune.budget import FLOOR
 from copyhold.policy.settings import ControllerSettings
 from copyhold.policy.tenancy import tenancy
 from tests.support.build import ME, OTHER, parent, record
@@ -51,7 +51,7 @@ async def blocked(scene):
 async def slow(scene, interruption=None):
     """A reconcile that hangs until a revocation has started beside it."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("copyhold.manager.reconcile.pruning.early_revocation.SLOW", 0)
+        patch.setattr("copyhold.manager.reconcile.prune.withdrawn_access.SLOW", 0)
         interruption = interruption or Interruption(scene.ctx.scheduler, scene.current)
         async with revoking_if_slow(scene.ctx, scene.current, interruption) as result:
             await asyncio.sleep(0)

@@ -9,16 +9,16 @@ from copyhold.apis import capsule
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import CONFIRM_PRUNE, FINALIZER
 from copyhold.apis.reasons import Reason
-from copyhold.manager.reconcile.hooks import NATIVE
-from copyhold.manager.reconcile.pruning.finalize import (
+from copyhold.manager.reconcile.finalize import (
     finalize,
     give_up_on_finalizers,
     give_up_without_account,
     prune_without_finalizer,
 )
-from copyhold.manager.reconcile.pruning.prune import prune_all
-from copyhold.manager.reconcile.state import WHOLE
-from copyhold.policy.removal.confirmations import waiting_digest
+from copyhold.manager.reconcile.hooks import NATIVE
+from copyhold.manager.reconcile.prune.step import prune_all
+from copyhold.manager.reconcile.state.parent_state import WHOLE
+from copyhold.policy.prune.confirmations import waiting_digest
 from copyhold.policy.tenancy import TenantSource
 from tests.support.build import ME, parent, record, want
 from tests.support.policy.tenancy import space

@@ -3,7 +3,7 @@
 import pytest
 
 from copyhold.apis.intent import Identity
-from copyhold.manager.reconcile.impersonation import VALIDITY, Impersonation
+from copyhold.manager.reconcile.read.impersonation import VALIDITY, Impersonation
 
 RUNNERS = [Identity(namespace, "runner") for namespace in "abcd"]
 

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from copyhold.apis.instance_keys import OUTPUT_FINALIZER
 from copyhold.apis.meta import MANAGED, PARENT_PREFIX, Key
-from copyhold.manager.reconcile.planning.index import TargetIndex
+from copyhold.manager.reconcile.read.index import TargetIndex
 from copyhold.policy.ssa.ownership import Holding, Live, observe
 from tests.support import build
 from tests.support.build import FIELDS, ME, OTHER, applied, hold, live, stored

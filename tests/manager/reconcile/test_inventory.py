@@ -14,10 +14,10 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import PendingChange, Record
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.kube.interfaces import Resource
-from copyhold.manager.reconcile.storage.inventory import Inventory, merge_patch
-from copyhold.manager.reconcile.storage.leftovers import sweep
-from copyhold.policy.plan.save_order import AT_ONCE
+from copyhold.manager.reconcile.state.inventory import Inventory, merge_patch
+from copyhold.manager.reconcile.state.leftovers import sweep
 from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.state.save_order import AT_ONCE
 from tests.realserver.access import Access
 from tests.support.objects import Fault, Objects, no_fault
 from tests.support.real import connect

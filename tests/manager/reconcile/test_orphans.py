@@ -2,9 +2,9 @@
 
 import pytest
 
-from copyhold.manager.reconcile.planning.plan_context import UnitProblem
-from copyhold.manager.reconcile.pruning.orphans import match_orphans
-from copyhold.policy.removal.orphaning import orphan_groups
+from copyhold.manager.reconcile.plan.orphan_groups import match_orphans
+from copyhold.manager.reconcile.read.plan_context import UnitProblem
+from copyhold.policy.prune.orphaning import orphan_groups
 from tests.support.build import ME, record, want
 from tests.support.pruning import BINDING, MAP, NOW
 from tests.support.removals import BROKEN, RemovalScene

@@ -5,10 +5,10 @@ from dataclasses import replace
 import pytest
 
 from copyhold.apis.problems import Unavailable
-from copyhold.manager.reconcile.planning.peers import Peers
-from copyhold.manager.reconcile.planning.plan_context import UnitProblem
+from copyhold.manager.reconcile.plan.peers import Peers
+from copyhold.manager.reconcile.read.plan_context import UnitProblem
 from copyhold.policy.plan.subjects import Person, Subjects
-from copyhold.policy.removal.evidence import Claim
+from copyhold.policy.prune.evidence import Claim
 from copyhold.policy.ssa.lineage import Lineage
 from copyhold.policy.tenancy import tenancy
 from tests.support.build import OTHER, hold, item, parent, record, want

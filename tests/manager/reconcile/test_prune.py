@@ -9,7 +9,7 @@ from copyhold.apis.meta import CONFIRM_PRUNE, FINALIZER, MANAGED
 from copyhold.apis.problems import Unavailable
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import PendingChange
-from copyhold.manager.reconcile.pruning.prune import (
+from copyhold.manager.reconcile.prune.step import (
     OUTDATED_DELAY,
     poll_removals,
     prune,
@@ -17,11 +17,11 @@ from copyhold.manager.reconcile.pruning.prune import (
     record_choices,
     remaining_bindings,
 )
-from copyhold.manager.reconcile.state import WHOLE
-from copyhold.policy.removal.confirmations import delays, is_confirmed
-from copyhold.policy.removal.evidence import NO_APPLIES
-from copyhold.policy.removal.handover import SHORT_WAIT
-from copyhold.policy.removal.orphaning import orphan_groups
+from copyhold.manager.reconcile.state.parent_state import WHOLE
+from copyhold.policy.prune.confirmations import delays, is_confirmed
+from copyhold.policy.prune.evidence import NO_APPLIES
+from copyhold.policy.prune.handover import SHORT_WAIT
+from copyhold.policy.prune.orphaning import orphan_groups
 from copyhold.policy.settings import ControllerSettings
 from copyhold.policy.ssa.lineage import Lineage
 from copyhold.policy.tenancy import tenancy

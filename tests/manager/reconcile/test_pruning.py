@@ -13,21 +13,21 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED
 from copyhold.manager.library.expiry import note_ends, prune_ended
 from copyhold.manager.library.scheduler import SingleCall
+from copyhold.manager.reconcile.finalize import finalize, give_up_without_account, prune_without_finalizer
 from copyhold.manager.reconcile.hooks import NATIVE
-from copyhold.manager.reconcile.planning.peers import Peers, _can_join
-from copyhold.manager.reconcile.planning.unresolved import is_certainly_unwanted
-from copyhold.manager.reconcile.pruning.finalize import finalize, give_up_without_account, prune_without_finalizer
-from copyhold.manager.reconcile.pruning.orphans import match_orphans
-from copyhold.manager.reconcile.pruning.prune import OUTDATED_DELAY, prune, prune_all, record_choices
-from copyhold.manager.reconcile.pruning.revocation import _remove_people, unrendered_bindings
-from copyhold.manager.reconcile.rendering.desired import Rendering
-from copyhold.manager.reconcile.state import WHOLE
+from copyhold.manager.reconcile.plan.orphan_groups import match_orphans
+from copyhold.manager.reconcile.plan.peers import Peers, _can_join
+from copyhold.manager.reconcile.plan.unresolved import is_certainly_unwanted
+from copyhold.manager.reconcile.prune.step import OUTDATED_DELAY, prune, prune_all, record_choices
+from copyhold.manager.reconcile.prune.subjects import _remove_people, unrendered_bindings
+from copyhold.manager.reconcile.render.desired import Rendering
+from copyhold.manager.reconcile.state.parent_state import WHOLE
 from copyhold.policy.account import Accounts
 from copyhold.policy.plan.decide import decide
 from copyhold.policy.plan.order import Plan
 from copyhold.policy.plan.subjects import Person
-from copyhold.policy.removal.evidence import NO_APPLIES, Claim
-from copyhold.policy.removal.handover import SHORT_WAIT
+from copyhold.policy.prune.evidence import NO_APPLIES, Claim
+from copyhold.policy.prune.handover import SHORT_WAIT
 from copyhold.policy.settings import ControllerSettings
 from copyhold.policy.ssa.ownership import observe
 from tests.support.build import ME, OTHER, OWNER, hold, item, live, parent, record, want
@@ -62,7 +62,7 @@ async def render_literally(plan_ctx, inputs, intent, owner, units, records, now)
 
 @pytest.fixture
 def scene(monkeypatch):
-    monkeypatch.setattr("copyhold.manager.reconcile.planning.sample.render", render_literally)
+    monkeypatch.setattr("copyhold.manager.reconcile.render.sample.render", render_literally)
     return Scene()
 
 
@@ -181,7 +181,7 @@ async def test_a_parent_with_another_condition_does_not_count_as_agreeing(scene)
 
 @pytest.mark.parametrize("few_namespaces", [0, 100])
 async def test_an_edit_that_the_watch_has_not_delivered_claims_a_target(scene, monkeypatch, few_namespaces):
-    monkeypatch.setattr("copyhold.manager.reconcile.planning.peers.FEW_NAMESPACES", few_namespaces)
+    monkeypatch.setattr("copyhold.manager.reconcile.plan.peers.FEW_NAMESPACES", few_namespaces)
     scene.add_parent(other(group(config_map("unrelated")), **TENANT))
     scene.add_parent(other(generation=2, **TENANT), cached=False)
     assert await claims(scene)

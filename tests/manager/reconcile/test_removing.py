@@ -10,14 +10,15 @@ from copyhold.apis.meta import LISTS_PREFIX, ORPHANED, OVERRIDDEN_PREFIX, PARENT
 from copyhold.apis.problems import Blocked, Forbidden, Invalid, QuotaExceeded, Rejected, Stale
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import PendingChange
-from copyhold.manager.reconcile.actions.applying import _undo
-from copyhold.manager.reconcile.actions.outcome import ExecuteOptions, Outcome
-from copyhold.manager.reconcile.actions.removing import orphan, remove
-from copyhold.manager.reconcile.applying.executor import ACTIONS
-from copyhold.manager.reconcile.applying.writing import _resolve_rejection
-from copyhold.manager.reconcile.planning.live import resource_of
-from copyhold.policy.plan.decide import Decision, Verb
-from copyhold.policy.plan.ownership.peers import Proof
+from copyhold.manager.reconcile.read.live import resource_of
+from copyhold.manager.reconcile.state.outcome import Outcome
+from copyhold.manager.reconcile.write.apply_actions import _undo
+from copyhold.manager.reconcile.write.attempts import _resolve_rejection
+from copyhold.manager.reconcile.write.executor import ACTIONS
+from copyhold.manager.reconcile.write.options import ExecuteOptions
+from copyhold.manager.reconcile.write.removal_actions import orphan, remove
+from copyhold.policy.plan.decision import Decision, Verb
+from copyhold.policy.plan.peers import Proof
 from copyhold.policy.ssa.ownership import observe
 from copyhold.policy.ssa.payload import payload
 from tests.policy.permits.exceptions import objects

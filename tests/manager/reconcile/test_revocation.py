@@ -7,11 +7,11 @@ import pytest
 
 from copyhold.apis.problems import Invalid, Unavailable
 from copyhold.apis.reasons import Reason
-from copyhold.manager.reconcile.pruning.early_revocation import forecast_bindings
-from copyhold.manager.reconcile.pruning.revocation import revoke
-from copyhold.manager.reconcile.state import WHOLE
+from copyhold.manager.reconcile.prune.subjects import revoke
+from copyhold.manager.reconcile.prune.withdrawn_access import forecast_bindings
+from copyhold.manager.reconcile.state.parent_state import WHOLE
 from copyhold.policy.plan.subjects import EDITOR
-from copyhold.policy.removal.handover import SHORT_WAIT
+from copyhold.policy.prune.handover import SHORT_WAIT
 from copyhold.policy.ssa.ownership import observe
 from tests.support.build import MANAGER, ME, OTHER, parent
 from tests.support.pruning import ACCOUNT, BINDING, CONTROLLER

@@ -9,19 +9,19 @@ from copyhold.apis.parts import MAX_LISTED, digest_of_item
 from copyhold.apis.problems import Invalid
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED
-from copyhold.manager.reconcile.planning.unresolved import is_certainly_unwanted, with_sharers
-from copyhold.manager.reconcile.rendering.desired import Rendering
-from copyhold.policy.inventory.items import records_of, status_items
-from copyhold.policy.inventory.shards import decode, encode
-from copyhold.policy.plan.for_each.items import without_rivals
-from copyhold.policy.plan.order import distinct
-from copyhold.policy.plan.producers.departure import departures, present_units
-from copyhold.policy.plan.producers.doubt import Failures
-from copyhold.policy.plan.producers.failed_items import FailedItems
-from copyhold.policy.plan.producers.recorded import Producer, listed_producers
-from copyhold.policy.plan.producers.sharers import narrowed
-from copyhold.policy.plan.records import with_current_producer
+from copyhold.manager.reconcile.plan.unresolved import is_certainly_unwanted, with_sharers
+from copyhold.manager.reconcile.render.desired import Rendering
 from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.render.duplicates import distinct
+from copyhold.policy.render.items import without_rivals
+from copyhold.policy.render.producers.departure import departures, present_units
+from copyhold.policy.render.producers.failed_items import FailedItems
+from copyhold.policy.render.producers.kept_by_failures import Failures
+from copyhold.policy.render.producers.recorded import Producer, listed_producers
+from copyhold.policy.render.producers.sharers import narrowed
+from copyhold.policy.state.items import records_of, status_items
+from copyhold.policy.state.records import with_current_producer
+from copyhold.policy.state.shards import decode, encode
 from copyhold.policy.tenancy import Unit, tenancy
 from tests.support.build import record, want
 from tests.support.policy.tenancy import space, tenant

@@ -11,8 +11,8 @@ from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Stale
 from copyhold.apis.reasons import Reason
 from copyhold.manager.kube.interfaces import Actor, Applied, Cluster, Resource
-from copyhold.manager.reconcile.applying.ssa import dry_run, prepare, remove_target_finalizer, send
-from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.manager.reconcile.write.ssa import dry_run, prepare, remove_target_finalizer, send
+from copyhold.policy.plan.decision import Decision, Verb
 from copyhold.policy.ssa.ownership import observe
 from copyhold.policy.ssa.payload import Desired
 from tests.support.build import INSTANCE, item, live, record, stored, want

@@ -12,20 +12,20 @@ from copyhold.apis.reasons import Reason
 from copyhold.manager.controller.cache import Cache
 from copyhold.manager.controller.current_tenancy import current_tenancy
 from copyhold.manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
-from copyhold.manager.reconcile.actions.outcome import ExecuteOptions
-from copyhold.manager.reconcile.actions.removing import orphan
-from copyhold.manager.reconcile.planning.live import resource_of
-from copyhold.manager.reconcile.pruning.bindings import FEW_BINDINGS, read_subjects
-from copyhold.manager.reconcile.pruning.contents import OtherContents
-from copyhold.manager.reconcile.pruning.evidence import gather, pass_gates
-from copyhold.manager.reconcile.pruning.prune import poll_removals, prune, prune_all
-from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.manager.reconcile.plan.contents import OtherContents
+from copyhold.manager.reconcile.prune.evidence import gather, pass_gates
+from copyhold.manager.reconcile.prune.step import poll_removals, prune, prune_all
+from copyhold.manager.reconcile.read.bindings import FEW_BINDINGS, read_subjects
+from copyhold.manager.reconcile.read.live import resource_of
+from copyhold.manager.reconcile.write.options import ExecuteOptions
+from copyhold.manager.reconcile.write.removal_actions import orphan
+from copyhold.policy.plan.decision import Decision, Verb
 from copyhold.policy.plan.order import Plan
 from copyhold.policy.plan.subjects import Person
+from copyhold.policy.prune.confirmations import confirm, is_confirmed
+from copyhold.policy.prune.containers import Stay
+from copyhold.policy.prune.evidence import NO_APPLIES, InventoryView
 from copyhold.policy.record_index import RecordIndex
-from copyhold.policy.removal.confirmations import confirm, is_confirmed
-from copyhold.policy.removal.containers import Stay
-from copyhold.policy.removal.evidence import NO_APPLIES, InventoryView
 from copyhold.policy.settings import ControllerSettings
 from copyhold.policy.ssa.ownership import observe
 from copyhold.policy.tenancy import TenantSource, tenancy
@@ -249,7 +249,7 @@ async def test_a_namespace_is_orphaned_if_its_service_account_finds_an_orphan_in
 @pytest.mark.parametrize("kind", ["GlobalTenantResource", "Database"])
 async def test_a_namespace_waits_while_its_contents_cannot_be_checked(scene, kind, monkeypatch):
     monkeypatch.setattr(
-        "copyhold.manager.reconcile.planning.peers.Peers.claims", AsyncMock(return_value={})
+        "copyhold.manager.reconcile.plan.peers.Peers.claims", AsyncMock(return_value={})
     )  # the outage begins later
     scene.cluster.problems[kind] = Unavailable("no response")
     decision = await protected(scene, [SPACE])

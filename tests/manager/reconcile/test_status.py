@@ -11,10 +11,10 @@ from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Blocked, Forbidden, Invalid, Problem, Unavailable
 from copyhold.apis.reasons import AUTHOR, Reason
 from copyhold.apis.record import Record
-from copyhold.manager.reconcile.planning.plan_context import UnitProblem
-from copyhold.manager.reconcile.reporting.status import StatusInput, report
+from copyhold.manager.reconcile.read.plan_context import UnitProblem
+from copyhold.manager.reconcile.report.status import StatusInput, report
 from copyhold.policy.kube.conditions import LONGEST
-from copyhold.policy.removal.budget import Pruned
+from copyhold.policy.prune.budget import Pruned
 from copyhold.policy.rollout.progress import Phase, Progress
 from tests.support.build import parent, record, want
 

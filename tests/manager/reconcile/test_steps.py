@@ -7,7 +7,7 @@ import pytest
 from copyhold.apis.meta import CONFIRM_PRUNE
 from copyhold.apis.problems import Invalid, Unavailable
 from copyhold.apis.reasons import Reason
-from copyhold.policy.removal.budget import FLOOR
+from copyhold.policy.prune.budget import FLOOR
 from tests.support.build import ME
 from tests.support.pruning import ACCOUNT, NOW
 from tests.support.reconciling import DEV, PROD, Reconciling, Watching, binding

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from copyhold.apis.record import PendingChange
-from copyhold.manager.reconcile.target_hooks import target_hooks_of
+from copyhold.manager.reconcile.plan.hooks import read_hooks_of
 from tests.support.build import ME, OTHER, hold, item, live, parent, record, want
 from tests.support.pruning import MAP, NOW, permit
 from tests.support.removals import BROKEN, RemovalScene
@@ -15,7 +15,7 @@ FIRST = hold("first", kind="resourcepermit")
 
 
 def with_succession(plan_ctx, of, target, now):
-    return target_hooks_of(of).with_succession(plan_ctx, of, target, now)
+    return read_hooks_of(of).with_succession(plan_ctx, of, target, now)
 
 
 @pytest.fixture

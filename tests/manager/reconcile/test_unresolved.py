@@ -8,9 +8,9 @@ from copyhold.apis.intent import NO_GROUP, Group, Query, ScopeKind
 from copyhold.apis.problems import Invalid
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED
-from copyhold.manager.reconcile.planning.plan_context import UnitProblem
-from copyhold.manager.reconcile.planning.unresolved import is_certainly_unwanted, unresolved_shared, with_sharers
-from copyhold.manager.reconcile.rendering.desired import Rendering
+from copyhold.manager.reconcile.plan.unresolved import is_certainly_unwanted, unresolved_shared, with_sharers
+from copyhold.manager.reconcile.read.plan_context import UnitProblem
+from copyhold.manager.reconcile.render.desired import Rendering
 from copyhold.policy.record_index import RecordIndex
 from tests.support.build import record, want
 from tests.support.policy.tenancy import intent

@@ -7,8 +7,8 @@ import pytest
 from copyhold.apis.problems import Invalid, QuotaExceeded, Rejected
 from copyhold.apis.reasons import Reason
 from copyhold.manager.kube.resources import QUOTAS
-from copyhold.manager.reconcile.applying.writing import RecreateGuard, _resolve_rejection
-from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.manager.reconcile.write.attempts import RecreateGuard, _resolve_rejection
+from copyhold.policy.plan.decision import Decision, Verb
 from copyhold.policy.ssa.ownership import observe
 from tests.support.build import ME, OWNER, item, parent, record, want
 from tests.support.pruning import ACCOUNT, CONTROLLER, MAP

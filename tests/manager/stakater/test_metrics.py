@@ -10,8 +10,8 @@ from copyhold.apis.kind import EVERY, Parent, find
 from copyhold.apis.meta import Key, Ref
 from copyhold.apis.record import Record
 from copyhold.apis.stakater import LEGACY, V1, V2
-from copyhold.manager.reconcile.state import ParentState
-from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.manager.reconcile.state.inventory import Inventory
+from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.manager.stakater.metrics import TemplateMetrics
 from tests.support.build import record
 

@@ -137,7 +137,7 @@ class Replica:
         self.manager.clock = self.clock
         self.manager.wrap = partial(Network, self, stage.mark)
         replacements = {
-            "copyhold.policy.removal.budget.FLOOR": FLOOR,
+            "copyhold.policy.prune.budget.FLOOR": FLOOR,
             "copyhold.manager.controller.controller.Queue": partial(StillQueue, self.clock),
             "copyhold.manager.controller.controller.Clock": partial(ReconcileClock, monotonic=self.clock.seconds),
         }

@@ -7,7 +7,7 @@ import pytest
 from copyhold.apis.intent import Group, Rollout, ScopeKind
 from copyhold.apis.record import SHARED
 from copyhold.apis.selector import Selector
-from copyhold.policy.agenda.joined import joined_units
+from copyhold.policy.agenda.new_namespaces import joined_units
 from tests.support.policy.tenancy import RESERVED, WORLD, intent
 
 SOLAR = replace(intent(tenants=Selector.of({"plan": "gold"})), groups=(Group("all"),))

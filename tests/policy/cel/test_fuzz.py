@@ -14,9 +14,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from copyhold.policy import cel
+from copyhold.policy.cel import conditions as apply_condition
 from copyhold.policy.cel import types
 from copyhold.policy.cel.times import parse_timestamp
-from copyhold.policy.plan.writing import apply_condition
 
 EXAMPLES = settings.default.max_examples  # fewer in `make test` than in `make soak`
 VARIABLES = {"object": "dyn", "now": "timestamp", "n": "int", "l": "list(string)", "m": "map(string, int)"}

@@ -4,7 +4,7 @@ import pytest
 
 from copyhold.policy.findings.collect import findings
 from copyhold.policy.findings.finding import Action
-from copyhold.policy.inventory.writes import MAX_FAILED_ITEMS
+from copyhold.policy.state.writes import MAX_FAILED_ITEMS
 from tests.support.policy.findings import BROKEN, CASES, NOW, READY, items, permit, subject
 
 

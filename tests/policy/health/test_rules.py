@@ -8,12 +8,12 @@ from copyhold.apis.meta import Key, Ref
 from copyhold.apis.problems import Problem
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
+from copyhold.policy.cel.conditions import is_ready
 from copyhold.policy.health.rules import HEALTHY, RULES, UNJUDGED, Health, judge, with_health
-from copyhold.policy.inventory.layout import FULL
-from copyhold.policy.inventory.values import MESSAGES
-from copyhold.policy.plan.messages.hints import health_hints
-from copyhold.policy.plan.writing.apply_condition import is_ready
 from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.render.hints import health_hints
+from copyhold.policy.state.layout import FULL
+from copyhold.policy.state.values import MESSAGES
 from tests.support import build
 
 OK, WAIT, BAD = Reason.SUCCEEDED, Reason.PROGRESSING, Reason.UNHEALTHY

@@ -17,8 +17,8 @@ from copyhold.policy.permits.revocation.leftovers import (
     has_ended,
     with_actual_end,
 )
-from copyhold.policy.plan.decide import Item, Verb
-from copyhold.policy.plan.ownership.peers import Peer, Proof
+from copyhold.policy.plan.decision import Item, Verb
+from copyhold.policy.plan.peers import Peer, Proof
 from copyhold.policy.ssa.orphaning import orphan_patch
 from copyhold.policy.ssa.ownership import Holding, Live
 from copyhold.policy.ssa.payload import payload

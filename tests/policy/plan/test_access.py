@@ -9,8 +9,8 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import PendingChange
 from copyhold.policy.plan.decide import decide
 from copyhold.policy.plan.subjects import Person, Replacements, Subjects, names_in, removable_by_controller, subjects_of
+from copyhold.policy.prune.access import AccessRule, Unfinished, Verdict, is_unapplied
 from copyhold.policy.record_index import RecordIndex
-from copyhold.policy.removal.access import AccessRule, Unfinished, Verdict, is_unapplied
 from tests.support.build import OWNER, entry, hold, item, live, parent, record, want
 from tests.support.evidence import evidence
 from tests.support.policy.bindings import ALICE, BOB, OLD, binding

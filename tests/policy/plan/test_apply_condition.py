@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 
 from copyhold.apis.problems import Blocked, Invalid
 from copyhold.apis.reasons import Reason
-from copyhold.policy.plan.writing.apply_condition import LONGEST, check, holds, uses_now
+from copyhold.policy.cel.conditions import LONGEST, check, holds, uses_now
 
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
 ROTATION = (

@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from copyhold.apis.problems import Blocked, Conflict, Expired, Forbidden, Gone, Invalid, Problem, Stale, Unavailable
 from copyhold.apis.reasons import Reason
-from copyhold.policy.plan.writing.backoff import (
+from copyhold.policy.write.backoff import (
     FIGHT_CAP,
     FIGHT_LIMIT,
     FIGHT_WINDOW,

@@ -9,9 +9,10 @@ from copyhold.apis.intent import ScopeKind
 from copyhold.apis.meta import Key
 from copyhold.apis.record import SHARED
 from copyhold.policy.agenda.batching import is_independent, next_batch
-from copyhold.policy.inventory.layout import Layout, shard_order
-from copyhold.policy.plan.decide import Item, decide
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.decision import Item
 from copyhold.policy.plan.order import Plan
+from copyhold.policy.state.layout import Layout, shard_order
 from tests.support.build import OWNER, record, want
 
 UNITS = sorted((f"team-{number}" for number in range(1000)), key=shard_order)

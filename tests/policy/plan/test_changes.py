@@ -8,7 +8,8 @@ from copyhold.apis.intent import Deletion, GroupRef, Pace
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import PendingChange
 from copyhold.policy.plan.changes import is_replaced, numbered, with_pending_change
-from copyhold.policy.plan.decide import Decision, Verb, decide
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.decision import Decision, Verb
 from copyhold.policy.plan.order import Plan
 from tests.support.build import OWNER, hold, item, live, record, want
 from tests.support.policy.removal_guards import index

@@ -6,9 +6,10 @@ import pytest
 
 from copyhold.apis.reasons import Reason
 from copyhold.policy.kube.jobs import Ending, ending_of
-from copyhold.policy.plan.decide import Verb, decide
-from copyhold.policy.plan.records import settle
-from copyhold.policy.plan.writing.cleaned_up import unless_cleaned_up
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.decision import Verb
+from copyhold.policy.plan.postponing.finished_jobs import unless_cleaned_up
+from copyhold.policy.state.records import settle
 from tests.support.build import OWNER, entry, item, record, want
 
 RUNNING = {"ok": False, "reason": Reason.PROGRESSING}

@@ -3,7 +3,7 @@
 import pytest
 
 from copyhold.apis.meta import ACCOUNT_PREFIX, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, Key
-from copyhold.policy.removal.cleanup import NOTE_BYTES, Cleanup, cleanup_of, describe, release_command
+from copyhold.policy.prune.cleanup import NOTE_BYTES, Cleanup, cleanup_of, describe, release_command
 
 
 @pytest.mark.parametrize(

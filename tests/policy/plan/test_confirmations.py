@@ -4,7 +4,7 @@ import pytest
 
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import PendingChange
-from copyhold.policy.removal.confirmations import confirm, delays
+from copyhold.policy.prune.confirmations import confirm, delays
 from tests.support.build import parent, record
 from tests.support.policy.removal_guards import index
 

@@ -7,14 +7,13 @@ import pytest
 from copyhold.apis.meta import MANAGED, ORPHANED, PARENT_PREFIX, Key
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import PendingChange
-from copyhold.policy.inventory.items import records_of, status_items
-from copyhold.policy.inventory.shards import decode, encode
 from copyhold.policy.plan.changes import is_harmless
-from copyhold.policy.plan.decide import Verb, decide
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.decision import Verb
 from copyhold.policy.plan.order import Plan
-from copyhold.policy.removal.budget import Pruned, limit
-from copyhold.policy.removal.confirm_settings import ConfirmSettings
-from copyhold.policy.removal.containers import (
+from copyhold.policy.prune.budget import Pruned, limit
+from copyhold.policy.prune.confirm_settings import ConfirmSettings
+from copyhold.policy.prune.containers import (
     Content,
     Stay,
     containers_of,
@@ -24,6 +23,8 @@ from copyhold.policy.removal.containers import (
     why_own_stays,
     why_unrecorded_stays,
 )
+from copyhold.policy.state.items import records_of, status_items
+from copyhold.policy.state.shards import decode, encode
 from tests.support.build import ME, OTHER, OWNER, applied, hold, item, live, parent, policy, record, stored, want
 from tests.support.evidence import after_gates
 from tests.support.policy.data import CLAIM, SPACE, removal

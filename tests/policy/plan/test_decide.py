@@ -1,7 +1,6 @@
 """The planner's decision table: it is complete, each cell can be reached, and each case has its reason."""
 
 from dataclasses import replace
-from pkgutil import resolve_name
 from typing import Any
 
 import pytest
@@ -14,15 +13,18 @@ from copyhold.apis.meta import SUCCEEDS
 from copyhold.apis.problems import Blocked, Problem, Unavailable
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
-from copyhold.apis.traits import LIBRARY_OWNER, PERMIT, RESOURCE, V1_INSTANCE, V2_INSTANCE, Traits
-from copyhold.manager.hand_over import HandOverTargets
-from copyhold.manager.reconcile.applying.executor import ACTIONS
-from copyhold.manager.reconcile.target_hooks import TargetHooks, target_hooks_of
-from copyhold.policy.plan.decide import PRUNES, TABLE, WRITES, Decision, Item, Owner, Row, Verb, column_of, decide
+from copyhold.apis.traits import Variant, wired
+from copyhold.manager.hand_over import HandOverReads
+from copyhold.manager.reconcile.plan.hooks import ReadHooks, read_hooks_of
+from copyhold.manager.reconcile.write.executor import ACTIONS
+from copyhold.manager.reconcile.write.hooks import WriteHooks
+from copyhold.policy.plan.conflicts import conflict_basis
+from copyhold.policy.plan.decide import TABLE, Row, column_of, decide
+from copyhold.policy.plan.decision import PRUNES, WRITES, Decision, Item, Owner, Verb
+from copyhold.policy.plan.exception_hooks import ExceptionHooks
 from copyhold.policy.plan.hooks import PlanHooks
-from copyhold.policy.plan.ownership.peers import Proof
 from copyhold.policy.plan.ownership.relation import Relation, relation_of
-from copyhold.policy.plan.writing.conflicts import conflict_basis
+from copyhold.policy.plan.peers import Proof
 from copyhold.policy.ssa.origin import Origin
 from copyhold.policy.ssa.ownership import Live
 from copyhold.policy.ssa.payload import Desired
@@ -814,15 +816,17 @@ def test_each_cell_of_a_row_can_be_reached(relation: Relation) -> None:
         assert decide(given_, OWNER) == getattr(TABLE[relation], column_of(given_))(given_, OWNER)
 
 
-@pytest.mark.parametrize("traits", [RESOURCE, PERMIT, LIBRARY_OWNER, V1_INSTANCE, V2_INSTANCE])
-def test_the_hooks_of_each_kind_exist(traits: Traits) -> None:
-    assert issubclass(resolve_name(traits.plan_hooks), PlanHooks)
-    assert issubclass(resolve_name(traits.target_hooks), TargetHooks)
+@pytest.mark.parametrize("variant", Variant)
+def test_the_hooks_of_each_kind_exist(variant) -> None:
+    assert isinstance(wired("plan_hooks", variant), PlanHooks)
+    assert isinstance(wired("exception_hooks", variant), ExceptionHooks)
+    assert isinstance(wired("read_hooks", variant), ReadHooks)
+    assert isinstance(wired("write_hooks", variant), WriteHooks)
 
 
 def test_the_annotation_of_a_hand_over_selects_its_hooks() -> None:
     successor = Parent(GLOBAL, {"metadata": {"annotations": {SUCCEEDS: "prefix"}}})
-    assert isinstance(target_hooks_of(successor), HandOverTargets)
+    assert isinstance(read_hooks_of(successor), HandOverReads)
 
 
 def test_every_verb_has_an_action() -> None:

@@ -8,12 +8,13 @@ from hypothesis import strategies as st
 from copyhold.apis.intent import Creation, Deletion
 from copyhold.apis.problems import Unavailable
 from copyhold.apis.reasons import Reason
-from copyhold.policy.plan.decide import PRUNES, Item, Verb, decide
-from copyhold.policy.plan.ownership.peers import Proof
-from copyhold.policy.plan.records import settle
-from copyhold.policy.plan.writing.conflicts import conflict_basis
+from copyhold.policy.plan.conflicts import conflict_basis
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.decision import PRUNES, Item, Verb
+from copyhold.policy.plan.peers import Proof
 from copyhold.policy.ssa.ownership import Live
 from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.state.records import settle
 from tests.support.build import FIELDS, ME, OTHER, OWNER, hold, item, live, record, want
 
 UNREADABLE = Unavailable("the server is gone")

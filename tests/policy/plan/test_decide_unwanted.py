@@ -5,7 +5,8 @@ from dataclasses import replace
 import pytest
 
 from copyhold.apis.reasons import Reason
-from copyhold.policy.plan.decide import Decision, Verb, decide
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.decision import Decision, Verb
 from copyhold.policy.ssa.ownership import observe
 from copyhold.policy.ssa.retention import Retention
 from copyhold.policy.stakater.plan_hooks import UNKNOWN_POLICY

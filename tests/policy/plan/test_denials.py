@@ -4,8 +4,8 @@ import pytest
 
 from copyhold.apis.intent import Identity
 from copyhold.apis.problems import Forbidden
-from copyhold.policy.plan.messages.denials import Denial, denial_in
-from copyhold.policy.plan.messages.failures import summary
+from copyhold.policy.read.denials import Denial, denial_in
+from copyhold.policy.report.summary import summary
 
 USER = 'User "system:serviceaccount:ops:deployer"'
 

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from copyhold.apis.intent import Group, Query
-from copyhold.policy.plan.producers.departure import departures
+from copyhold.policy.render.producers.departure import departures
 from tests.support.build import record, want
 from tests.support.policy.tenancy import RESERVED, WORLD, intent
 from tests.support.stage import config_map

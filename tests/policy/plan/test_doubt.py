@@ -7,9 +7,9 @@ import pytest
 from copyhold.apis.intent import Group, Intent, Query, Scope, ScopeKind
 from copyhold.apis.parts import several
 from copyhold.apis.record import SHARED
-from copyhold.policy.plan.producers.departure import departures
-from copyhold.policy.plan.producers.doubt import Failures, may_be_kept_elsewhere
-from copyhold.policy.plan.producers.failed_items import FailedItems
+from copyhold.policy.render.producers.departure import departures
+from copyhold.policy.render.producers.failed_items import FailedItems
+from copyhold.policy.render.producers.kept_by_failures import Failures, may_be_kept_elsewhere
 from copyhold.policy.tenancy import Tenancy, tenancy
 from tests.support.build import record, want
 from tests.support.policy.tenancy import space, tenant

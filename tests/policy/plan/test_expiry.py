@@ -7,9 +7,9 @@ import pytest
 from copyhold.apis.intent import Deletion, Group, Policy
 from copyhold.apis.meta import Ref
 from copyhold.apis.record import Record
-from copyhold.policy.inventory.shards import decode, encode
-from copyhold.policy.removal.expiry import has_ended, revocable, seconds_left, with_ends
+from copyhold.policy.prune.expiry import has_ended, revocable, seconds_left, with_ends
 from copyhold.policy.rollout import findings
+from copyhold.policy.state.shards import decode, encode
 from tests.support import build
 from tests.support.pruning import BINDING, MAP
 

@@ -5,7 +5,8 @@ import pytest
 from copyhold.apis.meta import Ref
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
-from copyhold.policy.plan.messages.failures import SUMMARY, line, summary, target_causes, unit_causes
+from copyhold.policy.report.summary import SUMMARY, summary
+from copyhold.policy.wording.causes import line, target_causes, unit_causes
 
 
 def failed(namespace: str, message: str) -> Record:

@@ -8,8 +8,8 @@ import pytest
 
 from copyhold.apis.reasons import Reason
 from copyhold.policy.plan.order import Plan
-from copyhold.policy.removal.evidence import Evidence
-from copyhold.policy.removal.gates import GATES, judge
+from copyhold.policy.prune.evidence import Evidence
+from copyhold.policy.prune.gates import GATES, judge
 from tests.support.build import OWNER, policy, record
 from tests.support.evidence import evidence
 from tests.support.policy.data import CLAIM, SPACE, removal

@@ -5,10 +5,11 @@ from dataclasses import replace
 import pytest
 
 from copyhold.apis.intent import Group, GroupRef, Intent, Pace, Policy, Query, Rollout, Scope, ScopeKind
-from copyhold.policy.plan.decide import Item, decide
-from copyhold.policy.plan.groups import CurrentGroups, group_refs
-from copyhold.policy.plan.order import distinct
-from copyhold.policy.plan.records import settle
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.decision import Item
+from copyhold.policy.render.duplicates import distinct
+from copyhold.policy.render.groups import CurrentGroups, group_refs
+from copyhold.policy.state.records import settle
 from tests.support.build import OWNER, hold, live, record, want
 
 UNNAMED = Group("", template="a")

@@ -6,7 +6,7 @@ import pytest
 
 from copyhold.apis.intent import Family, Group, Intent, Query, Scope, ScopeKind
 from copyhold.apis.selector import Selector
-from copyhold.policy.plan.messages.hints import (
+from copyhold.policy.render.hints import (
     Finding,
     ScopeHints,
     copy_finding,

@@ -11,9 +11,10 @@ from copyhold.apis.record import SHARED
 from copyhold.apis.selector import Requirement, Selector
 from copyhold.policy.plan.changes import with_record
 from copyhold.policy.plan.decision import Decision, Item, Verb
-from copyhold.policy.plan.for_each.item_edits import selection_digest, with_item_edits
-from copyhold.policy.plan.groups import CurrentGroups
+from copyhold.policy.plan.for_each.item_edits import with_item_edits
 from copyhold.policy.plan.order import Plan
+from copyhold.policy.render.groups import CurrentGroups
+from copyhold.policy.render.item_digests import selection_digest
 from copyhold.policy.rollout.items import is_on_ignore_list, parts_that_count, with_outdated
 from tests.support.build import OWNER, record, want
 

@@ -12,16 +12,16 @@ from copyhold.apis.meta import Key
 from copyhold.apis.parts import MAX_LISTED, is_several, is_shared_with_spec, item_key, part, several, split_part
 from copyhold.apis.problems import Problem
 from copyhold.apis.record import PendingChange
-from copyhold.policy.inventory.items import records_of, status_items
-from copyhold.policy.inventory.shards import decode, encode
-from copyhold.policy.plan.for_each.item_edits import ItemDigest, item_digest
-from copyhold.policy.plan.for_each.items import (
+from copyhold.policy.render.item_digests import ItemDigest, item_digest
+from copyhold.policy.render.items import (
     check_namespace,
     may_replace,
     without_rivals,
 )
-from copyhold.policy.plan.producers.departure import has_left_tenant
-from copyhold.policy.plan.producers.failed_items import FailedItems
+from copyhold.policy.render.producers.departure import has_left_tenant
+from copyhold.policy.render.producers.failed_items import FailedItems
+from copyhold.policy.state.items import records_of, status_items
+from copyhold.policy.state.shards import decode, encode
 from copyhold.policy.tenancy import Tenancy, Unit
 from tests.support.build import record, want
 from tests.support.policy.items import INTENT, group, keeps

@@ -9,8 +9,9 @@ from copyhold.apis.meta import Ref
 from copyhold.apis.problems import Forbidden, Invalid, Problem, Unavailable
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
-from copyhold.policy.plan.decide import Item, Owner, decide
-from copyhold.policy.plan.records import settle
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.decision import Item, Owner
+from copyhold.policy.state.records import settle
 
 OWNER = Owner("copyhold.dev/tenantresource/1", "1", "solar/default")
 RECORD = Record(Ref("", "v1", "ConfigMap", "solar", "a/b"), "configmaps", cluster_scoped=False, unit="solar", tenant="")

@@ -11,8 +11,10 @@ from hypothesis import strategies as st
 from copyhold.apis.intent import WriteOptions
 from copyhold.apis.meta import Key, Manifest
 from copyhold.apis.reasons import Reason
-from copyhold.policy.plan.decide import PRUNES, Decision, Verb, decide
-from copyhold.policy.plan.order import LAST, RANKS, Plan, distinct, held_back, in_apply_order, rank, steps
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.decision import PRUNES, Decision, Verb
+from copyhold.policy.plan.order import LAST, RANKS, Plan, held_back, in_apply_order, rank, steps
+from copyhold.policy.render.duplicates import distinct
 from copyhold.policy.ssa.payload import PLAIN, Desired
 from tests.support.build import OWNER, hold, item, live, record, want
 

@@ -8,8 +8,8 @@ from copyhold.apis.intent import Identity
 from copyhold.apis.kind import Parent
 from copyhold.apis.reasons import Reason
 from copyhold.apis.stakater.v2templateinstance import KIND as V2_INSTANCE
-from copyhold.policy.plan.decide import Decision, Verb, decide
-from copyhold.policy.plan.ownership.peers import Proof
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.decision import Decision, Verb
 from copyhold.policy.plan.ownership.precedence import (
     evicts,
     is_restricted,
@@ -21,6 +21,7 @@ from copyhold.policy.plan.ownership.precedence import (
     unforceable_conflicts,
 )
 from copyhold.policy.plan.ownership.ranking import ranked
+from copyhold.policy.plan.peers import Proof
 from copyhold.policy.ssa.origin import Origin
 from copyhold.policy.tenancy import Tenancy
 from tests.support.build import ME, OTHER, OWNER, hold, item, live, parent, record, want

@@ -6,8 +6,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from copyhold.policy.plan.decide import Decision, Verb, decide
-from copyhold.policy.removal.budget import FLOOR, SHARE, WINDOW, BudgetVerdict, Pruned, budget
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.decision import Decision, Verb
+from copyhold.policy.prune.budget import FLOOR, SHARE, WINDOW, BudgetVerdict, Pruned, budget
 from tests.support.build import OWNER, hold, item, live, record, want
 
 NOW = 1_700_000_000.0

@@ -10,8 +10,8 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import PendingChange, Record
 from copyhold.policy.plan.decide import decide
 from copyhold.policy.plan.order import Plan
+from copyhold.policy.prune.budget import LimitedPlan, Pruned, interrupted_removals, limit, within_budget
 from copyhold.policy.record_index import RecordIndex
-from copyhold.policy.removal.budget import LimitedPlan, Pruned, interrupted_removals, limit, within_budget
 from tests.support import pruning
 from tests.support.build import OWNER, hold, item, live, parent, policy, record, want
 

@@ -11,11 +11,12 @@ from copyhold.apis.intent import Creation, Deletion
 from copyhold.apis.problems import Blocked, Conflict, Forbidden, Gone, Invalid, Problem, Stale, Unavailable
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import MESSAGE_LIMIT, Record
-from copyhold.policy.plan.decide import Decision, Item, Verb, decide
+from copyhold.policy.plan.conflicts import conflict_basis
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.decision import Decision, Item, Verb
 from copyhold.policy.plan.order import held_back
-from copyhold.policy.plan.ownership.peers import Proof
-from copyhold.policy.plan.records import DELETED_NAMESPACE, first_record, joined_record, pending_record, settle
-from copyhold.policy.plan.writing.conflicts import conflict_basis
+from copyhold.policy.plan.peers import Proof
+from copyhold.policy.state.records import DELETED_NAMESPACE, first_record, joined_record, pending_record, settle
 from tests.support.build import OWNER, hold, item, live, policy, record, want
 
 WANT = want()

@@ -8,9 +8,9 @@ from copyhold.apis.problems import Blocked, Invalid, Rejected
 from copyhold.apis.reasons import Reason
 from copyhold.policy.kube.quota import may_exceed
 from copyhold.policy.plan.decide import decide
-from copyhold.policy.plan.ownership.peers import Peer
-from copyhold.policy.plan.writing.recreation import changes_type, check_confirmed, check_empty, check_not_needed
-from copyhold.policy.plan.writing.rejections import recreates
+from copyhold.policy.plan.peers import Peer
+from copyhold.policy.write.recreation import changes_type, check_confirmed, check_empty, check_not_needed
+from copyhold.policy.write.rejections import recreates
 from tests.support.api import ref
 from tests.support.build import OTHER, OWNER, hold, item, live, record, want
 

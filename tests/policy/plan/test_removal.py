@@ -9,21 +9,22 @@ from copyhold.apis.intent import Deletion, Group, Query, ScopeKind
 from copyhold.apis.problems import QuotaExceeded
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED, PendingChange
-from copyhold.policy.inventory.items import records_of, status_items
-from copyhold.policy.inventory.shards import decode, encode
 from copyhold.policy.kube.contents import is_stateless, keeps_claims
 from copyhold.policy.kube.quota import fits_instead
 from copyhold.policy.plan.changes import numbered
-from copyhold.policy.plan.decide import Verb, decide
-from copyhold.policy.plan.mentions import Mention, Mentions
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.decision import Verb
 from copyhold.policy.plan.order import Plan
-from copyhold.policy.plan.producers.departure import departures
 from copyhold.policy.plan.subjects import Replacements
-from copyhold.policy.plan.writing.recreation import may_recreate
+from copyhold.policy.prune.evidence import Claim
+from copyhold.policy.prune.orphaning import guess
 from copyhold.policy.record_index import RecordIndex
-from copyhold.policy.removal.evidence import Claim
-from copyhold.policy.removal.orphaning import guess
+from copyhold.policy.render.mentions import Mention, Mentions
+from copyhold.policy.render.producers.departure import departures
 from copyhold.policy.ssa.agreement import differences, disputed
+from copyhold.policy.state.items import records_of, status_items
+from copyhold.policy.state.shards import decode, encode
+from copyhold.policy.write.recreation import may_recreate
 from tests.support.build import OWNER, hold, item, live, parent, record, ref, want
 from tests.support.evidence import after_gates
 from tests.support.policy.bindings import ALICE, BOB, binding

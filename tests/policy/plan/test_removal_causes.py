@@ -7,7 +7,7 @@ import pytest
 from copyhold.apis.intent import Group, GroupRef, Intent, Query, Scope, ScopeKind
 from copyhold.apis.record import SHARED
 from copyhold.apis.selector import Selector
-from copyhold.policy.plan.producers.causes import Trigger, causes
+from copyhold.policy.render.producers.withdrawal_causes import Trigger, causes
 from copyhold.policy.ssa.lineage import Lineage
 from copyhold.policy.tenancy import Tenancy, TenantSource
 from tests.support.build import want

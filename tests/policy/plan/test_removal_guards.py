@@ -10,17 +10,18 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED, PendingChange
 from copyhold.apis.selector import Selector
 from copyhold.policy.plan.changes import numbered, with_pending_change
-from copyhold.policy.plan.decide import Decision, Verb, decide
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.decision import Decision, Verb
 from copyhold.policy.plan.order import Plan
-from copyhold.policy.plan.producers.departure import departures
-from copyhold.policy.plan.writing.recreation import may_recreate
-from copyhold.policy.removal.budget import within_budget
-from copyhold.policy.removal.confirmations import confirmed_records, delays
-from copyhold.policy.removal.evidence import Claim
-from copyhold.policy.removal.expiry import with_ends
-from copyhold.policy.removal.handover import needs_poll
-from copyhold.policy.removal.orphaning import orphan_groups
+from copyhold.policy.prune.budget import within_budget
+from copyhold.policy.prune.confirmations import confirmed_records, delays
+from copyhold.policy.prune.evidence import Claim
+from copyhold.policy.prune.expiry import with_ends
+from copyhold.policy.prune.handover import needs_poll
+from copyhold.policy.prune.orphaning import orphan_groups
+from copyhold.policy.render.producers.departure import departures
 from copyhold.policy.ssa.origin import Origin
+from copyhold.policy.write.recreation import may_recreate
 from tests.support.build import OTHER, OWNER, hold, item, live, parent, record, want
 from tests.support.evidence import evidence
 from tests.support.policy.removal_guards import CASCADE_ORPHAN, index, judged

@@ -6,7 +6,7 @@ import pytest
 
 from copyhold.apis.problems import Forbidden
 from copyhold.apis.reasons import Reason
-from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.plan.decision import Decision, Verb
 from copyhold.policy.plan.for_each.requested_namespaces import outside_foreign_namespaces
 from tests.support.build import item, record, want
 

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from copyhold.policy.plan.decide import decide
-from copyhold.policy.plan.ownership.returning import may_be_returning, may_return, orphan_digest
+from copyhold.policy.plan.ownership.unchanged_orphans import may_be_returning, may_return, orphan_digest
 from tests.support.build import OTHER, OWNER, hold, item, live, record, want
 
 KEPT = want(deletion="Orphan")

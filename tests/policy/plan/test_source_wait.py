@@ -7,7 +7,7 @@ import pytest
 
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import PendingChange
-from copyhold.policy.removal.timing import start_source_wait
+from copyhold.policy.prune.timing import start_source_wait
 from copyhold.policy.tenancy import tenancy
 from tests.support.build import parent, record
 from tests.support.policy.data import CLAIM, removal

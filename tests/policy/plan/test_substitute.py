@@ -6,7 +6,7 @@ import pytest
 
 from copyhold.apis.reasons import Reason
 from copyhold.policy.plan.decision import Decision, Verb
-from copyhold.policy.removal.substitute import controller_may_delete
+from copyhold.policy.prune.substitute import controller_may_delete
 from tests.support.build import INSTANCE, OTHER, OWNER, hold, item, live, record, want
 
 RBAC = "rbac.authorization.k8s.io/v1"

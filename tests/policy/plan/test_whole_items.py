@@ -6,8 +6,8 @@ import pytest
 
 from copyhold.apis.intent import NO_GROUP, Deletion
 from copyhold.apis.parts import part, several
-from copyhold.policy.plan.for_each.whole_items import whole_items
-from copyhold.policy.plan.producers.failed_items import FailedItems
+from copyhold.policy.render.producers.failed_items import FailedItems
+from copyhold.policy.render.whole_items import whole_items
 from tests.support.build import record, want
 from tests.support.policy.items import INTENT, keeps
 

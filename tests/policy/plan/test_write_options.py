@@ -11,12 +11,12 @@ from copyhold.apis.intent import WriteOptions
 from copyhold.apis.meta import MANAGED, PARENT_PREFIX, Manifest
 from copyhold.apis.problems import Blocked
 from copyhold.apis.reasons import Reason
-from copyhold.policy.plan.decide import Decision, Verb
-from copyhold.policy.plan.writing.apply_body import PreparedApply
-from copyhold.policy.plan.writing.write_options import needs_live_object, prepare_apply
+from copyhold.policy.plan.apply_body import PreparedApply
+from copyhold.policy.plan.decision import Decision, Verb
 from copyhold.policy.ssa.ownership import observe
 from copyhold.policy.ssa.payload import Desired, normalise, nulls
 from copyhold.policy.stakater.v1apply import retain_fields
+from copyhold.policy.write.write_options import needs_live_object, prepare_apply
 from tests.support.build import INSTANCE, ME, OWNER, applied, entry, item, live, stored, want
 
 OWNED: Manifest = {"apiVersion": "g/v1", "kind": "Instance", "name": "one", "uid": "uid-owner", "controller": True}

@@ -14,7 +14,7 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
 from copyhold.apis.selector import Requirement, Selector
 from copyhold.policy.plan.changes import numbered
-from copyhold.policy.plan.decide import Decision, Item, Owner, Verb
+from copyhold.policy.plan.decision import Decision, Item, Owner, Verb
 from copyhold.policy.plan.order import Plan
 from copyhold.policy.record_index import RecordIndex
 from copyhold.policy.rollout.advance import Evidence, advance, ends_wave

@@ -7,7 +7,8 @@ import pytest
 from copyhold.apis.instance_keys import OUTPUT_FINALIZER
 from copyhold.apis.intent import WriteOptions
 from copyhold.apis.meta import Ref
-from copyhold.policy.plan.decide import Verb, decide
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.decision import Verb
 from copyhold.policy.ssa.ownership import reference_path
 from copyhold.policy.ssa.retention import Retention
 from copyhold.policy.stakater.kept import own_controller

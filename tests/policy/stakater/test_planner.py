@@ -10,12 +10,13 @@ from copyhold.apis.instance_keys import OUTPUT_FINALIZER
 from copyhold.apis.intent import Creation, WriteOptions
 from copyhold.apis.problems import Problem, Unavailable
 from copyhold.apis.reasons import Reason
-from copyhold.policy.plan.decide import PRUNES, Decision, Item, Owner, Verb, decide
-from copyhold.policy.plan.ownership.peers import Proof
-from copyhold.policy.plan.records import settle
-from copyhold.policy.plan.writing.apply_body import to_apply
-from copyhold.policy.plan.writing.conflicts import conflict_basis
+from copyhold.policy.plan.apply_body import to_apply
+from copyhold.policy.plan.conflicts import conflict_basis
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.decision import PRUNES, Decision, Item, Owner, Verb
+from copyhold.policy.plan.peers import Proof
 from copyhold.policy.ssa.ownership import Live
+from copyhold.policy.state.records import settle
 from tests.support.build import FIELDS, INSTANCE, ME, OTHER, OWNER, SHARED_MANAGER, hold, item, live, record, want
 
 MANNERS = st.builds(

@@ -7,7 +7,7 @@ import pytest
 
 from copyhold.apis.meta import ORIGIN_PREFIX, PARENT_PREFIX, Manifest, Ref
 from copyhold.apis.record import Record
-from copyhold.policy.plan.ownership.restore import VELERO_LABEL
+from copyhold.policy.plan.postponing.restore import VELERO_LABEL
 from copyhold.policy.stakater.restored_instances import earlier_instance
 from tests.support.instances import single, spread
 

@@ -5,7 +5,8 @@ from dataclasses import replace
 import pytest
 
 from copyhold.apis.instance_keys import DELETION_POLICY, HELM_RESOURCE_POLICY
-from copyhold.policy.plan.decide import Verb, decide
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.decision import Verb
 from copyhold.policy.ssa.retention import Retention, retention_of
 from copyhold.policy.stakater.v2labels import is_stamp
 from tests.support.build import OWNER, hold, item, live, record, want

@@ -9,7 +9,8 @@ from hypothesis import strategies as st
 from copyhold.apis.kind import Parent
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
-from copyhold.policy.plan.decide import Decision, Owner, Verb, decide
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.decision import Decision, Owner, Verb
 from copyhold.policy.ssa.ownership import Holding, Live
 from copyhold.policy.stakater.v1deletion import leave
 from tests.support.build import FIELDS, item, record, want

@@ -6,7 +6,7 @@ import pytest
 
 from copyhold.apis.meta import Key
 from copyhold.apis.problems import Invalid
-from copyhold.policy.plan.sources.feedback import Screened
+from copyhold.policy.plan.feedback import Screened
 from copyhold.policy.ssa.lineage import MAX_INHERITED, NO_LINEAGE, Lineage, as_merged, object_id, query_id
 from copyhold.policy.stakater.v2lineage import Ancestry
 from tests.support.api import ref

@@ -357,7 +357,7 @@ def test_a_parent_that_reads_the_target_of_another_is_reported_after_it(stage, a
 def test_an_older_controller_gets_no_request(stage, admin):
     stage.manager()
     parent = parent_of(stage, stage.namespace("team"), A)
-    with patch("copyhold.manager.reconcile.reporting.status.takes_requests", return_value=False):
+    with patch("copyhold.manager.reconcile.report.status.takes_requests", return_value=False):
         admin.run("apply --yes", parent)
         assert "upgrade the CRDs" in admin.run(f"reconcile gtr/{stage.name('app')}", code=1)
     assert REQUEST_RECONCILE not in str(stage.read(parent))

@@ -3,7 +3,7 @@
 import pytest
 
 from copyhold.apis.meta import TENANT_LABEL
-from copyhold.policy.plan.bind_roles import BIND_ROLES
+from copyhold.policy.render.bind_roles import BIND_ROLES
 from tests.scenario.apply.user import parent_of, permitted
 from tests.support.api import eventually, ref
 from tests.support.edits import BINDING

@@ -204,7 +204,7 @@ def test_a_cluster_scoped_owner_with_short_conditions_works(shop: Shop) -> None:
 @pytest.mark.e2e
 def test_more_than_200_targets_are_refused_and_200_can_be_replaced(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> None:
     """The limit is lowered to three, which keeps the test quick."""
-    monkeypatch.setattr("copyhold.policy.inventory.layout.INLINE", 3)
+    monkeypatch.setattr("copyhold.policy.state.layout.INLINE", 3)
     owner = shop.owner()
     for before, stays in ((maps(), []), (maps("a", "b", "c"), ["a", "b", "c"]), (maps("d", "e", "f"), ["d", "e", "f"])):
         assert shop.settled(owner, before).ready

@@ -14,8 +14,8 @@ from copyhold.apis.meta import PROTECTED
 from copyhold.manager.cli.commands import main
 from copyhold.manager.controller.controller import Controller
 from copyhold.manager.controller.gc import sweep
-from copyhold.manager.reconcile.planning.index import TargetIndex
-from copyhold.manager.reconcile.storage.inventory import RECORD_OF
+from copyhold.manager.reconcile.read.index import TargetIndex
+from copyhold.manager.reconcile.state.inventory import RECORD_OF
 from tests.docs.pages import DOCS, blocks
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, ref
@@ -50,7 +50,7 @@ def shards(shop: Shop, owner: Manifest) -> list[Manifest]:
 @pytest.fixture
 def many(monkeypatch: pytest.MonkeyPatch) -> Group:
     """Four targets, which count as a large inventory."""
-    monkeypatch.setattr("copyhold.policy.inventory.layout.INLINE", 3)
+    monkeypatch.setattr("copyhold.policy.state.layout.INLINE", 3)
     return Group("many", [config_map(name) for name in "wxyz"])
 
 

@@ -29,7 +29,7 @@ def test_a_second_handler_is_refused_until_the_owner_is_deleted(shop):
 
 
 def test_a_second_handler_is_refused_for_a_large_inventory(installed, monkeypatch):
-    monkeypatch.setattr("copyhold.policy.inventory.layout.INLINE", 1)
+    monkeypatch.setattr("copyhold.policy.state.layout.INLINE", 1)
     owner = installed.owner()
     installed.reconcile(owner, condition_type="Other")
     installed.settled(owner, A, B)

@@ -16,9 +16,9 @@ import copyhold
 from copyhold import Group, Policy
 from copyhold.apis.meta import FINALIZER
 from copyhold.apis.problems import Unavailable
-from copyhold.manager.reconcile.storage.inventory import RECORD_OF
+from copyhold.manager.reconcile.state.inventory import RECORD_OF
 from copyhold.manager.transport.endpoint import Response
-from copyhold.policy.inventory.shards import Shard, decode
+from copyhold.policy.state.shards import Shard, decode
 from tests.support.api import Manifest
 from tests.support.library import Request, Send, Shop, intercepted
 from tests.support.seed import every, stride
@@ -161,7 +161,7 @@ async def sweep(shop: Shop, fault: str, numbers: Iterable[int], *, hasty: bool) 
 @pytest.fixture(autouse=True)
 def _no_late_writes(monkeypatch: pytest.MonkeyPatch) -> None:
     """Each story waits for the requests that were sent, so a call need not wait for late ones."""
-    monkeypatch.setattr("copyhold.manager.reconcile.applying.apply.WRITE_TIMEOUT", 0.0)
+    monkeypatch.setattr("copyhold.manager.reconcile.write.step.WRITE_TIMEOUT", 0.0)
 
 
 @pytest.mark.soak
@@ -178,7 +178,7 @@ async def test_a_fault_at_any_write_of_a_large_protected_inventory_leaks_nothing
     installed: Shop, fault: str, hasty: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """With a limit of three, the inventory moves into TargetRecords, and back when it shrinks."""
-    monkeypatch.setattr("copyhold.policy.inventory.layout.INLINE", 3)
+    monkeypatch.setattr("copyhold.policy.state.layout.INLINE", 3)
     assert await sweep(installed, fault, every(STRIDE), hasty=hasty) >= 23 // STRIDE
 
 

@@ -107,7 +107,7 @@ def grant_rendered(scene: Scene) -> None:
 
 def exported_large_parent(scene: Scene) -> None:
     """The file is the output of `kubectl get`, for a parent with TargetRecords that may not prune its Secret."""
-    scene.stage.stack.enter_context(patch("copyhold.policy.inventory.layout.INLINE", 2))
+    scene.stage.stack.enter_context(patch("copyhold.policy.state.layout.INLINE", 2))
     scene.ready(group(X, ref("v1", "Secret", "old")))
     scene.stage.service_account("own")
     scene.edit(resources=[group(X)], serviceAccount={"name": "own", "namespace": scene.stage.home})

@@ -53,7 +53,7 @@ def test_advice_works_for_a_service_account_in_a_reserved_namespace(stage: Stage
 
 def without_inventory(scene: Scene, monkeypatch: pytest.MonkeyPatch) -> Manifest:
     """A Ready parent loses a TargetRecord. Returns its backup."""
-    monkeypatch.setattr("copyhold.policy.inventory.layout.INLINE", 1)
+    monkeypatch.setattr("copyhold.policy.state.layout.INLINE", 1)
     scene.ready(group(X, Y))
     scene.keep(in_a(scene, X))
     return lose_a_target_record(scene.stage, scene.parent)

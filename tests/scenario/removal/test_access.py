@@ -126,7 +126,7 @@ def test_access_that_waits_for_its_parent_is_reported(stage, edit, template, tex
 @pytest.mark.e2e(but="dependency")
 @pytest.mark.parametrize("spec", [BLOCKED, {}], ids=["dependency", "alone"])
 def test_the_budget_does_not_keep_the_access_of_leavers(stage, monkeypatch, spec):
-    monkeypatch.setattr("copyhold.policy.removal.budget.FLOOR", 1)
+    monkeypatch.setattr("copyhold.policy.prune.budget.FLOOR", 1)
     stage.manager(patience=0.01)
     robots = [binding("robot", name=name) for name in ("first", "second")]
     parent, *spaces = distribute(stage, group(binding("alice"), *robots), count=2)
@@ -140,7 +140,7 @@ def test_the_budget_does_not_keep_the_access_of_leavers(stage, monkeypatch, spec
 
 @pytest.mark.e2e
 def test_the_budget_does_not_keep_a_removed_group_whose_namespaces_no_other_group_selects(stage, monkeypatch):
-    monkeypatch.setattr("copyhold.policy.removal.budget.FLOOR", 1)
+    monkeypatch.setattr("copyhold.policy.prune.budget.FLOOR", 1)
     stage.manager(patience=0.01)
     staying = group(binding("carol", name="others"), namespaceNames={"include": [stage.name("n0")]})
     parent, _, *spaces = distribute(stage, staying, group(binding("alice")), count=3)
@@ -150,7 +150,7 @@ def test_the_budget_does_not_keep_a_removed_group_whose_namespaces_no_other_grou
 
 @pytest.mark.e2e
 def test_the_budget_keeps_nobody_in_a_deselected_namespace_who_has_left_the_spec(stage, monkeypatch):
-    monkeypatch.setattr("copyhold.policy.removal.budget.FLOOR", 1)
+    monkeypatch.setattr("copyhold.policy.prune.budget.FLOOR", 1)
     stage.manager(patience=0.01)
     parent, *spaces = distribute(stage, group(binding("alice", "bob"), OTHER), count=2)
     stage.edit(parent, resources=[group(binding("bob"), OTHER, namespaceNames={"include": ["typo"]})])
@@ -163,7 +163,7 @@ def test_the_budget_keeps_nobody_in_a_deselected_namespace_who_has_left_the_spec
 
 @pytest.mark.e2e
 def test_the_budget_keeps_access_only_while_its_namespace_is_deselected(stage, monkeypatch):
-    monkeypatch.setattr("copyhold.policy.removal.budget.FLOOR", 1)
+    monkeypatch.setattr("copyhold.policy.prune.budget.FLOOR", 1)
     stage.manager(patience=0.01)
     parent, *spaces = distribute(stage, group(binding("alice"), OTHER), count=2)
     stage.edit(parent, resources=[group(binding("alice"), OTHER, namespaceNames={"include": ["typo"]})])
@@ -199,7 +199,7 @@ def test_a_write_that_hangs_delays_no_revocation(stage, monkeypatch):
     async def hang(_faulty, _send):
         await asyncio.Event().wait()
 
-    monkeypatch.setattr("copyhold.manager.reconcile.pruning.early_revocation.SLOW", 0.05)
+    monkeypatch.setattr("copyhold.manager.reconcile.prune.withdrawn_access.SLOW", 0.05)
     stage.wrapped_manager(lambda cluster: Faulty(cluster, lambda call: hang if call.creates and call.name == "other" else None))
     parent, space = distribute(stage, group(binding("alice"), binding("robot", name="robot")))
     stage.edit(parent, resources=[group(OTHER)])
@@ -227,7 +227,7 @@ def test_an_edit_that_withdraws_access_interrupts_a_slow_reconcile_twice_in_a_ro
     insisted = []
     insist = Interruption.insist
     monkeypatch.setattr(Interruption, "insist", lambda self: insisted.append(insist(self)))
-    monkeypatch.setattr("copyhold.manager.reconcile.pruning.early_revocation.SLOW", 0.05)
+    monkeypatch.setattr("copyhold.manager.reconcile.prune.withdrawn_access.SLOW", 0.05)
     it = Interleaved(stage, lambda call: call.creates and call.name == "a", lambda: it.edit(parent, resyncPeriod="1h"))
     it.then(lambda call: call.creates and call.name == "b", withdraw)
     it.start()
@@ -294,7 +294,7 @@ def test_parents_that_occupy_all_workers_delay_no_revocation(stage, monkeypatch,
         seen.extend(subjects(stage, space, name) for name in ("robot", "kept"))
 
     seen = []
-    monkeypatch.setattr("copyhold.manager.reconcile.pruning.early_revocation.SLOW", 0.05)
+    monkeypatch.setattr("copyhold.manager.reconcile.prune.withdrawn_access.SLOW", 0.05)
     it = Interleaved(stage, lambda call: call.creates and call.name == "hanging", withdraw)
     it.manager.options = replace(it.manager.options, workers=1)
     it.start()
@@ -319,7 +319,7 @@ def test_a_write_of_the_previous_spec_that_hangs_delays_no_revocation(stage, mon
 
     revoked = []
     expected = [None, ["bob"] if how == "edit" else None]
-    monkeypatch.setattr("copyhold.manager.reconcile.pruning.early_revocation.SLOW", 0.05)
+    monkeypatch.setattr("copyhold.manager.reconcile.prune.withdrawn_access.SLOW", 0.05)
     Interleaved(stage, lambda call: call.creates and call.name == "other", withdraw).start()
     bindings = binding("alice"), binding("alice", "bob", name="both")
     parent, space = distribute(stage, group(*bindings))
@@ -337,7 +337,7 @@ def test_a_parent_whose_requests_wait_for_a_connection_still_revokes(stage, monk
         await asyncio.Event().wait()
 
     exhausted = []
-    monkeypatch.setattr("copyhold.manager.reconcile.pruning.early_revocation.SLOW", 0.05)
+    monkeypatch.setattr("copyhold.manager.reconcile.prune.withdrawn_access.SLOW", 0.05)
     manager = stage.wrapped_manager(lambda cluster: Faulty(cluster, lambda _: hang if exhausted and not REVOKING.get() else None))
     parent, space = distribute(stage, group(binding("alice")))
     manager.idle()

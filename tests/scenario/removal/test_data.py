@@ -102,7 +102,7 @@ def test_only_data_waits_for_a_deleted_tenant(stage):
 
 
 def test_the_budget_counts_data_by_itself_and_one_confirmation_is_enough(stage, monkeypatch):
-    monkeypatch.setattr("copyhold.policy.removal.budget.FLOOR", 1)
+    monkeypatch.setattr("copyhold.policy.prune.budget.FLOOR", 1)
     stage.manager(patience=0)
     others = group(config_map("a"), config_map("b"))
     parent, space, _ = distribute(stage, group(claim(), policy=CONFIRM), others, count=2)
@@ -117,7 +117,7 @@ def test_the_budget_counts_data_by_itself_and_one_confirmation_is_enough(stage, 
 @pytest.mark.e2e(but="source")
 @pytest.mark.parametrize("cause", ["source", "edit"])
 def test_the_budget_ignores_configuration_that_follows_its_namespace(stage, monkeypatch, cause):
-    monkeypatch.setattr("copyhold.policy.removal.budget.FLOOR", 0)
+    monkeypatch.setattr("copyhold.policy.prune.budget.FLOOR", 0)
     manager = stage.manager(patience=0)
     following = while_source_exists(config_map("follower"))
     parent, space = distribute(stage, following)
@@ -179,7 +179,7 @@ def test_a_cordoned_group_stops_being_disposable_at_once(stage):
 
 @pytest.mark.e2e
 def test_the_budget_applies_to_disposable_data(stage, monkeypatch):
-    monkeypatch.setattr("copyhold.policy.removal.budget.FLOOR", 1)
+    monkeypatch.setattr("copyhold.policy.prune.budget.FLOOR", 1)
     stage.manager(patience=0)
     parent, space, _ = distribute(stage, group(claim(), policy=DISPOSABLE), count=2)
     stage.edit(parent, resources=[group(config_map("a"))])

@@ -225,7 +225,7 @@ def test_a_tenant_cannot_keep_an_owner_reference_on_the_data_that_is_protected_a
 @pytest.mark.e2e
 @pytest.mark.essential
 def test_the_finalizer_of_one_tenant_does_not_keep_a_revert_from_the_others(stage, monkeypatch):
-    monkeypatch.setattr("copyhold.manager.reconcile.pruning.finalize.FINALIZER_WAIT", 0.5)
+    monkeypatch.setattr("copyhold.manager.reconcile.finalize.FINALIZER_WAIT", 0.5)
     manager = stage.manager(patience=0)
     parent, blocking, other = distribute(stage, *GROUPS, count=2)
     pinned = [stage.read(each) for each in (config_map("a", namespace=blocking), binding(namespace=blocking))]

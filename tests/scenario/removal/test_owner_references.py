@@ -48,7 +48,7 @@ def test_an_orphan_loses_only_its_references_to_targets_that_may_be_deleted(stag
 @pytest.mark.e2e(but="listed")
 @pytest.mark.parametrize("few", [0, 20], ids=["listed", "read by name"])
 def test_direct_and_indirect_owners_wait_for_the_confirmation_of_data(stage, monkeypatch, few):
-    monkeypatch.setattr("copyhold.manager.reconcile.pruning.dependents.FEW_TARGETS", few)
+    monkeypatch.setattr("copyhold.manager.reconcile.plan.dependents.FEW_TARGETS", few)
     stage.manager(patience=0)
     parent, space = distribute(stage, group(OWNER, binding("alice")), group(claim(), policy=CONFIRM))
     refer(stage, space, claim(), OWNER)

@@ -72,7 +72,7 @@ def test_a_renamed_immediate_copy_stays_until_the_wave_of_its_namespace(stage):
 
 @pytest.mark.e2e
 def test_a_second_confirmation_does_not_undo_the_first(stage, monkeypatch):
-    monkeypatch.setattr("copyhold.policy.removal.budget.FLOOR", 1)
+    monkeypatch.setattr("copyhold.policy.prune.budget.FLOOR", 1)
     fleet, manager = running(stage, 3, version("1", config_map("a", {"v": "a"}), config_map("b", {"v": "b"})), batchSize=1)
     fleet.change(version("1"), interval="1h")
     confirm(stage, fleet.parent, "6 of 9")

@@ -187,7 +187,7 @@ def test_a_failed_restart_stops_no_wave_and_is_repeated(stage):
 
 @pytest.mark.e2e
 def test_too_many_labelled_workloads_fail_only_in_their_namespace(stage, monkeypatch):
-    monkeypatch.setattr("copyhold.manager.reconcile.applying.restarts.MOST_BYTES", 50_000)
+    monkeypatch.setattr("copyhold.manager.reconcile.write.restarts.MOST_BYTES", 50_000)
     stage.manager()
     fleet = Rotation(stage, 2)
     large = user_of("db", namespace=fleet.spaces[0], name="large")

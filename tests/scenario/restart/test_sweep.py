@@ -134,7 +134,7 @@ def sweep(stage, numbers, fault, *, writes_only, steps=STEPS):
 def test_a_fault_at_any_request_changes_no_restart(stage, request, monkeypatch, inventory, fault, writes_only):
     """As in a large parent, the TargetRecords come with batches."""
     if inventory == "TargetRecords":
-        monkeypatch.setattr("copyhold.policy.inventory.layout.INLINE", 0)
+        monkeypatch.setattr("copyhold.policy.state.layout.INLINE", 0)
         request.getfixturevalue("small_batches")
     step = 1 if fault is kill_after else stride(7)
     assert sweep(stage, every(step), fault, writes_only=writes_only) >= 21 // step

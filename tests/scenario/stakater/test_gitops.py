@@ -6,7 +6,7 @@ import pytest
 
 from copyhold.apis.crd import crd
 from copyhold.apis.kind import EVERY, kinds
-from copyhold.policy.plan.ownership.restore import VELERO_LABEL
+from copyhold.policy.plan.postponing.restore import VELERO_LABEL
 from tests.compatibility.controller import controller, load
 from tests.compatibility.recordings import HERE
 from tests.realserver.access import Access

@@ -65,7 +65,7 @@ def test_the_path_of_a_native_target_enters_neither_permits_nor_template_operato
     assert {
         "copyhold.manager.controller.handlers",
         "copyhold.policy.plan.decide",
-        "copyhold.manager.reconcile.applying.executor",
-        "copyhold.manager.reconcile.reporting.status",
+        "copyhold.manager.reconcile.write.executor",
+        "copyhold.manager.reconcile.report.status",
     } <= entered
     assert [name for name in entered - {__name__} if {"permits", "stakater"} & set(name.split("."))] == []

@@ -11,10 +11,10 @@ from copyhold.manager.controller.cache import Cache
 from copyhold.manager.controller.queue import Queue
 from copyhold.manager.controller.triggers import Triggers
 from copyhold.manager.kube.interfaces import Cluster, Resource
-from copyhold.manager.reconcile.last_plan import LastPlan
-from copyhold.manager.reconcile.planning.index import TargetIndex
-from copyhold.manager.reconcile.state import ParentState
-from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.manager.reconcile.read.index import TargetIndex
+from copyhold.manager.reconcile.state.inventory import Inventory
+from copyhold.manager.reconcile.state.last_plan import LastPlan
+from copyhold.manager.reconcile.state.parent_state import ParentState
 from tests.support.build import parent
 from tests.support.objects import Objects
 

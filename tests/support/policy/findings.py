@@ -6,8 +6,8 @@ from copyhold.apis.kind import Parent, find
 from copyhold.apis.meta import GROUP, PAUSE_ROLLOUT, Ref
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
-from copyhold.policy.inventory.items import status_items
 from copyhold.policy.kube.timestamps import format_time
+from copyhold.policy.state.items import status_items
 from tests.support.stage import VERSION, config_map, group
 
 NOW = datetime(2026, 1, 1, 12, tzinfo=UTC)

@@ -1,7 +1,7 @@
 """An intent with `forEach`, and the targets that its failures keep."""
 
 from copyhold.apis.intent import Group, Intent, Query, Scope, ScopeKind
-from copyhold.policy.plan.producers.doubt import Failures
+from copyhold.policy.render.producers.kept_by_failures import Failures
 from copyhold.policy.tenancy import Tenancy
 
 

@@ -1,6 +1,6 @@
 """Reads the hints in a Ready message."""
 
-from copyhold.policy.plan.messages.failures import counted
+from copyhold.policy.wording.lists import counted
 from tests.support.api import Manifest, eventually, ref
 from tests.support.stage import Stage
 

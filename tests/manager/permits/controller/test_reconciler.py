@@ -12,7 +12,7 @@ from copyhold.apis.problems import Unavailable
 from copyhold.manager.permits.controller.context import PermitObserver, Permits
 from copyhold.manager.permits.controller.reconciler import reconcile
 from copyhold.manager.permits.controller.revoke import RECHECK_DELAY
-from copyhold.manager.reconcile.state import WHOLE
+from copyhold.manager.reconcile.state.parent_state import WHOLE
 from copyhold.policy.kube.conditions import ready_of
 from copyhold.policy.kube.timestamps import parse_time
 from tests.manager.permits.lifecycle import Life

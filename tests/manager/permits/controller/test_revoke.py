@@ -10,7 +10,7 @@ from copyhold.apis.problems import Forbidden, Gone, Stale, Unavailable
 from copyhold.apis.reasons import Reason
 from copyhold.manager.permits.controller import reconciler
 from copyhold.manager.permits.controller.revoke import RECHECK_DELAY, describe_remaining, empty, revoke
-from copyhold.manager.reconcile.state import WHOLE
+from copyhold.manager.reconcile.state.parent_state import WHOLE
 from copyhold.policy.kube.conditions import ready_of
 from tests.support.build import ME, OTHER, OWNER, parent, record, want
 from tests.support.pruning import ACCOUNT, BINDING, CONTROLLER, ENDED, LATER, MAP, TERMINATING, Scene, permit, save_nothing

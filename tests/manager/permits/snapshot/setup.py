@@ -13,8 +13,8 @@ from copyhold.apis.meta import GROUP, Key, Manifest
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.kube.interfaces import Resource
 from copyhold.manager.permits.snapshot.build import Prepared, prepare
-from copyhold.manager.reconcile.planning.index import TargetIndex
-from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.read.index import TargetIndex
+from copyhold.manager.reconcile.read.plan_context import PlanContext
 from copyhold.manager.render.coercion import Schemas
 from copyhold.manager.transport.client import Client
 from copyhold.policy.account import Accounts

@@ -9,7 +9,7 @@ from copyhold.apis.problems import Blocked, Forbidden, Invalid, Problem
 from copyhold.apis.reasons import Reason
 from copyhold.manager.dryrun.preview import FieldChange, Preview
 from copyhold.manager.permits.snapshot.dryrun import LONGEST, foreseen, row
-from copyhold.policy.plan.decide import Decision, Verb
+from copyhold.policy.plan.decision import Decision, Verb
 from tests.support.build import item, want
 
 

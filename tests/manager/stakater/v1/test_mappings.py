@@ -7,7 +7,7 @@ import pytest
 from copyhold.apis.problems import Blocked, Forbidden, Problem, Unavailable
 from copyhold.apis.reasons import Reason
 from copyhold.apis.stakater import LEGACY, V1
-from copyhold.manager.reconcile.rendering.rendered import MappedObject, RenderedInstance
+from copyhold.manager.reconcile.read.rendered_instance import MappedObject, RenderedInstance
 from tests.support.v1rendering import CONFIG_MAPS, Bench, config, manifests
 
 

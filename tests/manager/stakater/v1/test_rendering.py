@@ -6,7 +6,7 @@ from copyhold.apis.problems import Blocked, Invalid
 from copyhold.apis.reasons import Reason
 from copyhold.apis.stakater import LEGACY
 from copyhold.manager.kube.interfaces import Resource
-from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
+from copyhold.manager.reconcile.read.rendered_instance import RenderedInstance
 from tests.support.v1rendering import CONFIG_MAPS, Bench, config, manifests
 
 

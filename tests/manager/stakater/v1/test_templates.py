@@ -14,7 +14,7 @@ from copyhold.manager.controller import status_loop
 from copyhold.manager.controller.cache import Cache
 from copyhold.manager.election.elector import NoElection
 from copyhold.manager.kube.interfaces import Cluster, Resource
-from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.read.plan_context import PlanContext
 from copyhold.manager.stakater.finalizers import desired_finalizers
 from copyhold.manager.stakater.v1.templates import MAX_LISTED_USERS, V1TemplateLoop, blocked_message
 from tests.support.instances import single, spread, template

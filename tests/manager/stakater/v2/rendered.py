@@ -15,10 +15,10 @@ from copyhold.apis.problems import Problem
 from copyhold.apis.stakater.v2templateinstance import KIND
 from copyhold.manager.dryrun.folder import Folder, Found
 from copyhold.manager.kube.interfaces import Actor
-from copyhold.manager.reconcile.planning.index import TargetIndex
-from copyhold.manager.reconcile.planning.plan_context import PlanContext
-from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
-from copyhold.manager.reconcile.rendering.sources import Inputs, Source
+from copyhold.manager.reconcile.read.index import TargetIndex
+from copyhold.manager.reconcile.read.plan_context import PlanContext
+from copyhold.manager.reconcile.read.rendered_instance import RenderedInstance
+from copyhold.manager.reconcile.read.sources import Inputs, Source
 from copyhold.manager.render.coercion import Schemas
 from copyhold.manager.render.helm.charts import ChartRef, Release
 from copyhold.manager.render.pool import Renderer

@@ -8,7 +8,7 @@ import pytest
 from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Blocked, Invalid
 from copyhold.apis.reasons import Reason
-from copyhold.manager.reconcile.rendering.rendered import RenderedInstance
+from copyhold.manager.reconcile.read.rendered_instance import RenderedInstance
 from copyhold.manager.render.helm.archives import RepositoryUnreachable
 from copyhold.manager.render.helm.chart import ChartRef
 from copyhold.manager.render.helm.charts import Charts

@@ -12,11 +12,12 @@ from copyhold.apis.problems import Blocked, Gone, Invalid, Problem, Stale, Unava
 from copyhold.apis.reasons import Reason
 from copyhold.manager.kube.interfaces import Applied, Cluster
 from copyhold.manager.reconcile.context import Clock, ReconcileContext, Wait
-from copyhold.manager.reconcile.planning.live import resource_of
-from copyhold.manager.reconcile.planning.plan_context import UnitProblem
-from copyhold.manager.reconcile.planning.planner import Proposal
+from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.read.live import resource_of
+from copyhold.manager.reconcile.read.plan_context import UnitProblem
 from copyhold.manager.stakater.v2.dryrun import DryRunVerdict, dry_run
-from copyhold.policy.plan.decide import Decision, Verb, decide
+from copyhold.policy.plan.decide import decide
+from copyhold.policy.plan.decision import Decision, Verb
 from copyhold.policy.plan.order import Plan, in_apply_order
 from copyhold.policy.ssa.payload import Desired
 from tests.support.build import INSTANCE, SHARED_MANAGER, hold, item, live, record, want

@@ -9,7 +9,7 @@ from copyhold.apis.intent import WriteOptions
 from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Blocked, Invalid
 from copyhold.apis.reasons import Reason
-from copyhold.manager.reconcile.rendering.rendered import RenderedInstance, ResolvedParameter
+from copyhold.manager.reconcile.read.rendered_instance import RenderedInstance, ResolvedParameter
 from tests.manager.stakater.v2.rendered import Bench, config_map, instance, namespace, secret, template
 
 Make = Callable[..., Bench]

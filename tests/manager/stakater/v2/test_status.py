@@ -11,11 +11,11 @@ from copyhold.apis.problems import Blocked
 from copyhold.apis.reasons import Reason
 from copyhold.apis.stakater.v2templateinstance import KIND
 from copyhold.manager.kube.resources import CONFIG_MAPS, NAMESPACES
-from copyhold.manager.reconcile.last_plan import LastPlan
-from copyhold.manager.reconcile.rendering.rendered import RenderedInstance, ResolvedParameter
-from copyhold.manager.reconcile.rendering.sources import Source
-from copyhold.manager.reconcile.state import ParentState
-from copyhold.manager.reconcile.storage.inventory import Inventory
+from copyhold.manager.reconcile.read.rendered_instance import RenderedInstance, ResolvedParameter
+from copyhold.manager.reconcile.read.sources import Source
+from copyhold.manager.reconcile.state.inventory import Inventory
+from copyhold.manager.reconcile.state.last_plan import LastPlan
+from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.manager.stakater.v2.outputs import OutputValues, parameters_of
 from copyhold.manager.stakater.v2.report import build_status, resolved_parameters
 from copyhold.policy.stakater.v2status import Summary, failure_of

@@ -16,7 +16,7 @@ from copyhold.apis.stakater.v2templateinstance import KIND as INSTANCE
 from copyhold.manager.controller.cache import Cache
 from copyhold.manager.election.elector import NoElection
 from copyhold.manager.kube.interfaces import Cluster, Resource
-from copyhold.manager.reconcile.planning.plan_context import PlanContext
+from copyhold.manager.reconcile.read.plan_context import PlanContext
 from copyhold.manager.stakater.v2 import templates
 from copyhold.manager.stakater.v2.templates import REVALIDATE_DELAY, V2TemplateLoop
 from copyhold.policy.stakater.v2template import TemplateVerdict

@@ -1,6 +1,6 @@
 """An output that another client keeps deleting. Its finalizer makes each deletion two steps for the controller."""
 
-from copyhold.policy.plan.writing.backoff import FIGHT_LIMIT
+from copyhold.policy.write.backoff import FIGHT_LIMIT
 from tests.support.contest import delete_until_contested
 from tests.support.templates import TemplateStage
 from tests.support.v2 import config, settings

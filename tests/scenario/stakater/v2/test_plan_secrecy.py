@@ -16,7 +16,7 @@ def test_the_old_value_of_a_target_without_lineage(stage, server, tmp_path, show
     stage.manager()
     template = stage.v2_template("app", stage.home, TEXT, parameters=PARAMETERS, sync=REVERT)
     given = {"name": "a", "value": "old"} if shown else secret(stage, "old")
-    with patch("copyhold.manager.reconcile.rendering.desired._lineage", return_value=NO_LINEAGE):
+    with patch("copyhold.manager.reconcile.render.desired._lineage", return_value=NO_LINEAGE):
         stage.phase(instance := stage.v2_instance("app", template, stage.home, given))
     spec = instance["spec"] | {"parameters": [{"name": "a", "value": "new"}]}
     name = instance["metadata"]["name"]

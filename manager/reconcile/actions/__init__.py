@@ -1,1 +1,0 @@
-"""The requests for each verb. `executor.py` calls them."""

@@ -1,0 +1,258 @@
+"""The stage "observe": finds the live object of each rendered or recorded target, and evaluates its condition."""
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+from datetime import datetime
+from functools import partial
+
+from copyhold.apis.kind import EVERY, Parent, parents
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Forbidden, Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED, Record
+from copyhold.manager.common.pacing import gathered, paced
+from copyhold.manager.kube.interfaces import Actor
+from copyhold.manager.reconcile.plan.hooks import read_hooks_of
+from copyhold.manager.reconcile.plan.succession import with_creators, with_eviction
+from copyhold.manager.reconcile.plan.unresolved import is_certainly_unwanted
+from copyhold.manager.reconcile.read.live import LiveReader, resource_of
+from copyhold.manager.reconcile.read.plan_context import PlanContext, PlanRequest
+from copyhold.manager.reconcile.read.sources import Inputs
+from copyhold.manager.reconcile.render.desired import Rendering
+from copyhold.policy.agenda.batching import is_among
+from copyhold.policy.plan.decision import Item
+from copyhold.policy.plan.exception_hooks import with_overrides
+from copyhold.policy.plan.hooks import hooks_of_kind
+from copyhold.policy.plan.ownership.precedence import possibly_joinable
+from copyhold.policy.plan.ownership.ranking import ranked
+from copyhold.policy.plan.ownership.relocking import must_be_unedited, with_edits
+from copyhold.policy.plan.ownership.unchanged_orphans import may_be_returning, orphans_of, with_return
+from copyhold.policy.plan.peers import Peer, Proof
+from copyhold.policy.read.denials import rbac_argument
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.render.chart_hooks import orphaning_hooks
+from copyhold.policy.render.producers.sharers import narrowed
+from copyhold.policy.ssa.ownership import Live, observe
+from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.tenancy import terminating
+
+
+async def observe_targets(
+    plan_ctx: PlanContext, inputs: Inputs, rendering: Rendering, records: RecordIndex, request: PlanRequest
+) -> list[Item]:
+    """One item for each target of the requested units."""
+    parent = inputs.parent
+    live_reader = _live_reader(plan_ctx, inputs.parent, inputs.actor)
+    desired = [target for key, target in rendering.desired.items() if request.only is None or key in request.only]
+    rendered_items = await _desired_items(plan_ctx, live_reader, parent, desired, records, request, rendering.observed)
+    rendered_items = await read_hooks_of(parent).with_restored(live_reader, parent, rendered_items, request.now)
+
+    chart_hooks = [hook for instance in rendering.instances.values() for hook in instance.hooks]
+    keys = records.of(None if request.frozen else request.units)
+    unrendered = [records[key] for key in keys if key not in rendering.desired and key not in rendering.kept_records]
+    is_unwanted = partial(is_certainly_unwanted, rendering, inputs.intent, plan_ctx.tenancy)
+    failures = rendering.failures(inputs.intent, plan_ctx.tenancy)
+    leaving = (orphaning_hooks(record, chart_hooks) for record in unrendered if _is_requested(record, request, plan_ctx))
+    return rendered_items + await gathered(
+        _unrendered_item(
+            plan_ctx, live_reader, parent, narrowed(failures, record), is_unwanted=is_unwanted(record), request=request
+        )
+        for record in leaving
+    )
+
+
+async def observe_records(
+    plan_ctx: PlanContext, parent: Parent, actor: Actor, records: Mapping[Key, Record], request: PlanRequest
+) -> list[Item]:
+    """One item for each requested record, as if nothing were rendered."""
+    live_reader = _live_reader(plan_ctx, parent, actor)
+    if parent.traits.temporary:  # `copyhold rbac` needs the template, which may be deleted
+        live_reader = replace(live_reader, argument="")
+    requested = [record for key, record in records.items() if request.only is None or key in request.only]
+    items = await gathered(
+        _unrendered_item(plan_ctx, live_reader, parent, record, is_unwanted=True, request=request) for record in requested
+    )
+    return [await read_hooks_of(parent).with_succession(plan_ctx, parent, item, request.now) for item in items]
+
+
+def _is_requested(record: Record, request: PlanRequest, plan_ctx: PlanContext) -> bool:
+    if request.only is not None and record.key not in request.only:
+        return False
+    if request.frozen and record.unit in request.frozen | {SHARED}:
+        # A frozen target is left unchanged, unless its finalizer blocks the deletion of its namespace.
+        return terminating(plan_ctx.tenancy.namespaces.get(record.key.namespace))
+    return request.units is None or is_among(record, request.units)
+
+
+def _live_reader(plan_ctx: PlanContext, parent: Parent, actor: Actor) -> LiveReader:
+    related = frozenset(kind.manager_prefix for kind in parents(EVERY) if kind.sharing_group == parent.kind.sharing_group)
+    return LiveReader(
+        plan_ctx.reader,
+        actor,
+        plan_ctx.tenancy,
+        plan_ctx.index,
+        plan_ctx.exists,
+        plan_ctx.created_by,
+        related,
+        plan_ctx.optimistic,
+        rbac_argument(parent, plan_ctx.rbac_options),
+    )
+
+
+async def _desired_items(
+    plan_ctx: PlanContext,
+    live_reader: LiveReader,
+    parent: Parent,
+    desired: Sequence[Desired],
+    records: Mapping[Key, Record],
+    request: PlanRequest,
+    observed: Mapping[Key, Live | None],
+) -> list[Item]:
+    """One item for each desired target. Conditions are evaluated in one batch, on objects read as the ServiceAccount."""
+    conditional = [target for target in desired if target.policy.condition]
+    found = await gathered(_body(live_reader, target) for target in conditional)
+    bodies = dict(zip((target.key for target in conditional), found, strict=True))
+    conditions = await _evaluate_conditions(plan_ctx, conditional, bodies, request.now)
+    already_read = {key: observe(body) if isinstance(body, dict) else None async for key, body in paced(bodies.items())}
+    already_read.update(observed)
+
+    manager = parent.manager
+    from_index: dict[Key, Item] = {}
+    to_read: list[Desired] = []
+    async for target in paced(desired):
+        item = (
+            None if (key := target.key) in already_read else _cached_item(live_reader, manager, target, records.get(key), request)
+        )
+        if item is None:
+            to_read.append(target)
+        else:
+            from_index[key] = item
+
+    read = await gathered(
+        _item(
+            plan_ctx,
+            live_reader,
+            parent,
+            target,
+            records.get(target.key),
+            conditions.get(target.key, True),
+            already_read,
+            request,
+        )
+        for target in to_read
+    )
+    return [*from_index.values(), *read]
+
+
+async def _evaluate_conditions(
+    plan_ctx: PlanContext, targets: Sequence[Desired], bodies: Mapping[Key, Manifest | Problem | None], now: datetime
+) -> dict[Key, bool | Problem]:
+    asked = [(target.policy.condition or "", bodies[target.key]) for target in targets]
+    readable = [(text, body) for text, body in asked if not isinstance(body, Problem)]
+    verdicts = iter(await plan_ctx.renderer.conditions(readable, now) if readable else [])
+
+    conditions: dict[Key, bool | Problem] = {}
+    for target in targets:
+        body = bodies[target.key]
+        conditions[target.key] = body if isinstance(body, Problem) else _with_field_path(next(verdicts), target)
+    return conditions
+
+
+def _with_field_path(verdict: bool | Problem, target: Desired) -> bool | Problem:
+    """Prefix the message of a failed condition with its field path in the spec."""
+    if not isinstance(verdict, Problem):
+        return verdict
+    group = target.groups[0].path
+    return verdict.reworded(f"{group}.policy.condition{', ' if verdict.message.startswith('line ') else ': '}{verdict}")
+
+
+def _cached_item(
+    live_reader: LiveReader, manager: str, target: Desired, record: Record | None, request: PlanRequest
+) -> Item | None:
+    """The item of a target that needs no request. This is the common case, and avoids a task for each target."""
+    key = target.key
+    is_cached, live = live_reader.cached(resource_of(target), key, record, fresh=key in request.fresh)
+    if not is_cached or (live is not None and live.held_by(manager) is None):
+        return None
+    if live is not None and len(live.holdings) > 1:  # another parent may transfer it, or take precedence
+        return None
+    return Item(key, target, live, record, namespace_terminating=live_reader.namespace_is_terminating(key))
+
+
+async def _body(live_reader: LiveReader, target: Desired) -> Manifest | Problem | None:
+    try:
+        return await live_reader.body(resource_of(target), target.key)
+    except Problem as problem:
+        explained = await live_reader.explain(problem)
+        return (
+            explained.reworded(f"{explained} (policy.condition reads the target)") if isinstance(problem, Forbidden) else problem
+        )
+
+
+async def _item(
+    plan_ctx: PlanContext,
+    live_reader: LiveReader,
+    parent: Parent,
+    target: Desired,
+    record: Record | None,
+    condition: bool | Problem,
+    already_read: Mapping[Key, Live | None],
+    request: PlanRequest,
+) -> Item:
+    live = already_read.get(target.key)
+    try:
+        if target.key not in already_read:
+            live = await live_reader.live(resource_of(target), target.key, record, fresh=target.key in request.fresh)
+    except Problem as problem:
+        condition = await live_reader.explain(problem)
+    live = live and hooks_of_kind(parent.kind).without_unproven(live, target.key, record, parent)
+    peers = tuple(map(Peer, live_reader.other_parents(live, parent.manager)))
+    is_terminating = live_reader.namespace_is_terminating(target.key)
+    item = Item(target.key, target, live, record, condition, peers=peers, namespace_terminating=is_terminating)
+    item = ranked(item, parent, live_reader.actor.identity, plan_ctx.parent_of, plan_ctx.tenancy)
+    item = with_overrides(item, parent, plan_ctx.parent_of, request.now)
+    item = await read_hooks_of(parent).with_succession(plan_ctx, parent, item, request.now)
+    item = await with_creators(plan_ctx, parent, await with_eviction(plan_ctx, parent, item))
+    if may_be_returning(item) and (orphans := orphans_of(parent)):
+        return await _compared(live_reader, item, target, partial(with_return, orphans=orphans))
+    if must_be_unedited(item):
+        item = await _compared(live_reader, item, target, with_edits)
+    if not item.managed_by or live is None or live.held_by(parent.manager) is not None:
+        return item
+    if target.is_own_item:  # if the parent counted as the creator of its `forEach` object, its query would exclude that object
+        return item
+    transfer_from = item.transfer_from if parent.traits.has_groups else ()  # an instance adopts the object of any other parent
+    creator = await live_reader.creator(target, possibly_joinable(item), transfer_from)
+    return item if creator is None else item.with_proof(Proof.JOINABLE, creator)
+
+
+async def _compared(live_reader: LiveReader, item: Item, target: Desired, compare: Callable[[Item, Manifest], Item]) -> Item:
+    """Compare the whole object with a digest. The write is then pinned to the version that was compared."""
+    try:
+        found = await live_reader.body(resource_of(target), target.key)
+    except Problem as problem:
+        return replace(item, condition=await live_reader.explain(problem))
+    return item if found is None else compare(item, found)
+
+
+async def _unrendered_item(
+    plan_ctx: PlanContext, live_reader: LiveReader, parent: Parent, record: Record, *, is_unwanted: bool, request: PlanRequest
+) -> Item:
+    """The item of a target that is recorded but not rendered. Unless it `is_unwanted`, a failure may be the cause."""
+    live: Live | None = None
+    read_problem: Problem | None = None
+    if is_unwanted or parent.traits.finalizes_targets:  # if another client deleted the target, its finalizer must be removed
+        try:
+            live = await live_reader.live(resource_of(record), record.key, record, fresh=record.key in request.fresh)
+        except Problem as problem:
+            # A failed read postpones the removal, unless the kind is unknown.
+            is_unwanted = is_unwanted and problem.reason == Reason.KIND_UNKNOWN
+            read_problem = await live_reader.explain(problem)
+    peers = tuple(map(Peer, live_reader.other_parents(live, parent.manager)))
+    is_terminating = live_reader.namespace_is_terminating(record.key)
+    item = Item(
+        record.key, None, live, record, read_problem or True, known=is_unwanted, peers=peers, namespace_terminating=is_terminating
+    )
+    item = ranked(item, parent, live_reader.actor.identity, plan_ctx.parent_of, plan_ctx.tenancy)
+    item = with_overrides(item, parent, plan_ctx.parent_of, request.now)
+    return await with_eviction(plan_ctx, parent, item)

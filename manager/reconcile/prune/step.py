@@ -1,0 +1,270 @@
+"""The step "prune": executes the removals that pass the gates, and requeues the others."""
+
+from collections.abc import Callable
+from dataclasses import field, replace
+
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import Key, older
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.interruption import Stopped, never
+from copyhold.manager.reconcile.plan.orphan_groups import match_orphans
+from copyhold.manager.reconcile.plan.planner import propose_nothing
+from copyhold.manager.reconcile.prune.consistent_reads import confirm_removals
+from copyhold.manager.reconcile.prune.evidence import Judged, gather, pass_gates
+from copyhold.manager.reconcile.prune.subjects import revoke
+from copyhold.manager.reconcile.read.live import read_parent
+from copyhold.manager.reconcile.read.plan_context import PlanRequest
+from copyhold.manager.reconcile.state.outcome import unit_of
+from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
+from copyhold.manager.reconcile.write.step import ApplyHooks, Save, apply_plan
+from copyhold.policy.kube.contents import is_binding
+from copyhold.policy.plan.decision import Decision
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.prune.access import Unfinished
+from copyhold.policy.prune.confirmations import confirmed_records, is_confirmed
+from copyhold.policy.prune.containers import is_container
+from copyhold.policy.prune.evidence import NO_APPLIES, Applies, Evidence
+from copyhold.policy.prune.gates import BEFORE_READS, judge
+from copyhold.policy.prune.handover import SHORT_WAIT, needs_poll
+from copyhold.policy.prune.orphaning import orphan_groups
+from copyhold.policy.prune.timing import source_deadline
+from copyhold.policy.tenancy import Tenancy
+
+OUTDATED_DELAY = 1.0
+"""Seconds until the next reconcile, if a watch has not delivered the latest change yet."""
+
+
+async def record_choices(ctx: ReconcileContext, state: ParentState) -> None:
+    """Record the user's choices that need no write to a target: a change to Orphan, and a confirmation."""
+    parent = state.parent
+    matched, unmatched = await match_orphans(ctx.scheduler.plan_context(parent), parent, state.records, ctx.clock.now())
+    state.put_all(matched)
+    state.put_all(confirmed_records(parent, state.records))
+    state.note_orphans(unmatched, orphan_groups(parent))
+
+
+async def prune_all(
+    ctx: ReconcileContext, state: ParentState, write: Save, *, fresh: bool = False, adjust: Callable[[Plan], Plan] | None = None
+) -> Result:
+    """Prune every target in the inventory. `fresh` reads the targets first, and `adjust` edits the judged plan."""
+    state.want(frozenset())
+    plan = await _plan(ctx, state, frozenset(state.records) if fresh else None)
+    result = await prune(ctx.without_delay(), state, plan, write, NO_APPLIES, adjust=adjust)
+
+    waiting, retries = await revoke(ctx, state, plan.owner, remaining_bindings(state, plan))
+    state.note_revocations(waiting)
+    result.merge(retries)
+    return result
+
+
+def remaining_bindings(state: ParentState, pruned: Plan) -> list[Unfinished]:
+    """The bindings that have passed through `prune`, and whose removal has failed or waits for more than a moment."""
+    bindings = (decision for decision in pruned.decisions if is_binding(decision.key) and decision.key in state.records)
+    return [
+        Unfinished(decision, state.records[decision.key].reason if decision.writes else decision.reason)
+        for decision in bindings
+        if decision.key not in state.retries.unwanted and decision.key not in state.in_flight
+    ]
+
+
+async def _plan(ctx: ReconcileContext, state: ParentState, stale: frozenset[Key] | None) -> Plan:
+    request = PlanRequest(ctx.clock.now(), fresh=stale or frozenset(), only=stale)
+    return (await propose_nothing(ctx.scheduler.plan_context(state.parent), state.parent, state.records, request)).plan
+
+
+async def prune(
+    ctx: ReconcileContext,
+    state: ParentState,
+    plan: Plan,
+    write: Save,
+    applies: Applies,
+    *,
+    stopped: Stopped = never,
+    adjust: Callable[[Plan], Plan] | None = None,
+    planned_tenancy: Tenancy | None = None,
+) -> Result:
+    """Execute the removals that the delete budget has counted. Raises the problems of saving, and of reading other parents.
+
+    `planned_tenancy` is the cached tenancy from before the plan.
+    People's bindings come first, so that no other removal delays them.
+    """
+    pruning = await Pruning.of(ctx, state, plan, write, applies, planned_tenancy)
+    pruning = replace(pruning, stopped=stopped, adjust=adjust)
+    of_people, others = pruning.split(plan)
+
+    earlier = dict(state.retries.attempts)
+    if of_people.decisions:
+        await pruning.execute(of_people)
+    with state.retries.counting_from(earlier, map(unit_of, others.decisions)):
+        await pruning.execute(others)
+    return pruning.result
+
+
+@value_class
+class Pruning:
+    """Judges and executes the removals of one plan. `result` collects the requeues."""
+
+    ctx: ReconcileContext
+    state: ParentState
+    write: Save
+    evidence: Evidence
+    planned_tenancy: Tenancy
+    stopped: Stopped = never
+    adjust: Callable[[Plan], Plan] | None = None
+    result: Result = field(default_factory=Result)
+
+    @classmethod
+    async def of(
+        cls, ctx: ReconcileContext, state: ParentState, plan: Plan, write: Save, applies: Applies, planned_tenancy: Tenancy | None
+    ) -> Pruning:
+        """Gather the evidence. The arguments are those of `prune`."""
+        plan_ctx = ctx.scheduler.plan_context(state.parent)
+        evidence = await gather(plan_ctx, plan, state.for_gates(), applies, ctx.clock.now())
+        return cls(ctx, state, write, evidence, planned_tenancy or plan_ctx.tenancy)
+
+    def split(self, plan: Plan) -> tuple[Plan, Plan]:
+        """The removals of people's bindings, and the other decisions."""
+        of_people = plan.having(decision for decision in plan.decisions if decision.key in self.evidence.people)
+        return of_people, plan.having(decision for decision in plan.decisions if decision.key not in self.evidence.people)
+
+    async def execute(self, plan: Plan) -> None:
+        """Execute those removals that pass the gates, and record why the others wait."""
+        ctx = self.ctx
+        state = self.state
+        executed: list[Decision] = []
+        skipping_wave = {decision.key for decision in plan.decisions if decision.skips_wave}
+
+        async def again(stale: frozenset[Key]) -> Plan:
+            fresh = await _plan(ctx, state, stale)  # it renders nothing, so it cannot tell which items have changed
+            fresh = fresh.having(replace(each, skips_wave=each.key in skipping_wave) for each in fresh.decisions)
+            fresh = self._adjusted(await self._pass_gates(judge(fresh, self.evidence, BEFORE_READS)))
+            executed.extend(fresh.decisions)
+            return fresh
+
+        # The checks that take requests come last. The other parents may also be edited during the delay.
+        state.put_removals(plan.having(removal for removal in plan.removals if _is_newly_confirmed(state, removal)))
+        plan, delays = delay_pruning(ctx, state, judge(plan, self.evidence, BEFORE_READS))
+        plan = self._without_started(self._adjusted(await self._pass_gates(plan)))
+        executed.extend(plan.decisions)
+        self.result.merge(delays)
+        self.result.merge(await apply_plan(ctx, state, plan, ApplyHooks(self.write, again, stopped=self.stopped)))
+        self.result.merge(_requeue_waiting(ctx, state, executed))
+
+    def _without_started(self, plan: Plan) -> Plan:
+        """Drop the bindings that `revoke_early` has reached. In a slow reconcile, it runs beside the step "prune"."""
+        started = {key for key in self.evidence.people if key in self.state.in_flight or key not in self.state.records}
+        return plan.having(decision for decision in plan.decisions if decision.key not in started) if started else plan
+
+    def _adjusted(self, plan: Plan) -> Plan:
+        return self.adjust(plan) if self.adjust else plan
+
+    async def _pass_gates(self, plan: Plan) -> Plan:
+        """Pass all gates, with the current state of the cluster, of the other parents and of this one."""
+        if not plan.removals:
+            return plan
+        state = self.state
+        parent = self.evidence.parent
+        plan_ctx = self.ctx.scheduler.plan_context(parent)
+        if parent.traits.hands_over:
+            plan_ctx, still_wanted = await confirm_removals(plan_ctx, parent, plan, self.planned_tenancy, self.evidence.now)
+            plan = self._postpone(plan, still_wanted)
+        evidence = replace(self.evidence, inventory=self.evidence.inventory._replace(leaving=state.leaving))
+        plan = self._follow_claims(await pass_gates(plan_ctx, plan, evidence))
+
+        if parent.traits.hands_over and not state.deleted_without_finalizer and not await _is_current(self.ctx, parent):
+            return self._postpone(plan, {removal.key for removal in plan.removals})
+        if orphaned := [removal for removal in plan.removals if removal.reason == Reason.CONTAINS_ORPHAN]:
+            state.put_removals(plan.having(orphaned))
+            await self.write()  # after a crash, the records of their contents would be missing
+        return plan
+
+    def _postpone(self, plan: Plan, outdated: set[Key]) -> Plan:
+        """Leave these removals to a reconcile for which the watches have caught up."""
+        if not outdated:
+            return plan
+        self.result.requeue_after(WHOLE, OUTDATED_DELAY)
+        self.state.retries.postpone(outdated, since=self.ctx.clock.monotonic() - self.ctx.settings.patience)
+        return plan.having(decision for decision in plan.decisions if decision.key not in outdated)
+
+    def _follow_claims(self, judged: Judged) -> Plan:
+        """Arrange for a reconcile when a claim of another parent ends."""
+        evidence = judged.evidence
+        if not any(evidence.claims.values()):
+            return judged.plan
+        # The other parent copies the target from one that this parent removes too. Its claim ends when both removals are due.
+        losing_source = {key for key, claims in evidence.claims.items() if any(self._is_delayed(claim.via) for claim in claims)}
+        plan = self._postpone(judged.plan, losing_source.difference(evidence.people))
+        if any(needs_poll(decision, evidence) for decision in plan.decisions):
+            self.result.requeue_after(WHOLE, SHORT_WAIT)
+        self.state.add_sources(judged.sources)
+        return plan
+
+    def _is_delayed(self, key: Key | None) -> bool:
+        """Whether a removal waits for its delay, or for the reconcile after it. An overdue one must not hold back others."""
+        since = None if key is None else self.state.retries.unwanted.get(key)
+        return since is not None and self.ctx.clock.monotonic() < since + self.ctx.settings.patience + SHORT_WAIT
+
+
+def _is_newly_confirmed(state: ParentState, removal: Decision) -> bool:
+    """Whether the delete budget has accepted a confirmation that the inventory does not have yet."""
+    stored = state.records.get(removal.key)
+    is_missing = stored is not None and not is_confirmed(stored, Reason.PRUNE_BLOCKED)
+    return is_missing and is_confirmed(removal.item.record, Reason.PRUNE_BLOCKED)
+
+
+def poll_removals(ctx: ReconcileContext, state: ParentState) -> Result:
+    """Requeue the units that wait for the contents of a container, or for a deletion that no watch reports."""
+    records = state.records
+    index = ctx.scheduler.plan_context(state.parent).index
+    waiting = list(records.with_reason(Reason.CONTENTS_PENDING))
+    waiting += [record for record in records.with_reason(Reason.CONFIRMATION_PENDING) if is_container(record.key)]
+    terminating = {tally.key[:2] for tally in records.counts if tally.reason == Reason.TERMINATING}
+    if unwatched := {kind for kind in terminating if state.parent.deleting or not index.synced(*kind)}:
+        waiting += [record for record in records.with_reason(Reason.TERMINATING) if record.key[:2] in unwatched]
+
+    result = Result()
+    if state.parent.traits.in_controller:  # the library has its own back-off
+        delay = state.retries.poll_delay(ctx.clock.monotonic(), waiting=bool(waiting))
+        for unit in {WHOLE if state.parent.deleting else record.unit for record in waiting}:
+            result.requeue_after(unit, delay)
+    return result
+
+
+def _requeue_waiting(ctx: ReconcileContext, state: ParentState, decisions: list[Decision]) -> Result:
+    """Requeue the postponed removals whose wait can end without an event."""
+    result = Result()
+    index = ctx.scheduler.plan_context(state.parent).index
+    for decision in decisions:
+        if decision.reason == Reason.ORPHAN_UNMATCHED:
+            result.requeue_after(WHOLE, SHORT_WAIT)
+        if decision.reason == Reason.SOURCE_PENDING and (deadline := source_deadline(decision.item.record)):
+            result.requeue_after(unit_of(decision), max((deadline - ctx.clock.now()).total_seconds(), OUTDATED_DELAY))
+        if decision.reason != Reason.HANDOVER_PENDING or decision.item.live is None:
+            continue
+
+        key = decision.key
+        if not index.synced(key.group, key.kind):
+            result.requeue_after(WHOLE, SHORT_WAIT)
+        if (live := index.live(key)) and older(decision.item.live.version, live.version):
+            result.requeue(unit_of(decision))  # the target changed before its record was set to wait for a change
+    return result
+
+
+async def _is_current(ctx: ReconcileContext, parent: Parent) -> bool:
+    live = await read_parent(ctx.cluster, parent)
+    return live is not None and live.generation == parent.generation
+
+
+def delay_pruning(ctx: ReconcileContext, state: ParentState, plan: Plan) -> tuple[Plan, Result]:
+    """Postpone removals briefly, so that a target can move between two parents that are edited in either order."""
+    now = ctx.clock.monotonic()
+    result = Result()
+    decisions = []
+    for decision in plan.decisions:
+        if wait := state.retries.removal_wait(decision, now, ctx.settings.patience):
+            result.requeue_after(unit_of(decision), wait)
+        else:
+            decisions.append(decision)
+    return plan.having(decisions), result

@@ -1,1 +1,0 @@
-"""Gathers the evidence for removals, executes them, and ends withdrawn access."""

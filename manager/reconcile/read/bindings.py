@@ -1,0 +1,47 @@
+"""Reads the subjects of the bindings that a parent has withdrawn."""
+
+from collections.abc import Iterable
+from contextlib import suppress
+from functools import partial
+
+from copyhold.apis.meta import PARENT_PREFIX, Key, Manifest, Ref
+from copyhold.apis.problems import Forbidden
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.kube.interfaces import ClusterReader
+from copyhold.manager.reconcile.read.actors import actor_for
+from copyhold.manager.reconcile.read.live import listed, resource_for
+from copyhold.policy.plan.decision import Decision, Owner
+from copyhold.policy.plan.subjects import Subjects, subjects_of
+
+FEW_BINDINGS = 20
+"""Up to this number of bindings are read by name."""
+
+
+async def read_subjects(reader: ClusterReader, owner: Owner, bindings: Iterable[Decision]) -> dict[Key, Subjects]:
+    """The subjects of those bindings that exist. Raises the problems of reading."""
+    decisions = {decision.key: decision for decision in bindings}
+    subjects = {}
+
+    def note(found: Manifest | None) -> None:
+        if found is None or (decision := decisions.get(Ref.of(found).key)) is None:
+            return
+        known = decision.item.live or decision.item.record
+        if known is not None and known.uid == found["metadata"]["uid"]:
+            subjects[decision.key] = subjects_of(found, decision, owner)
+
+    for resource in set(map(resource_for, decisions.values())) if len(decisions) > FEW_BINDINGS else ():
+        with suppress(Forbidden):  # they are read by name then
+            async for item in listed(reader, resource, "", f"{PARENT_PREFIX}{owner.parent}", actor_for(owner), metadata=False):
+                note(item)
+    for found in await gathered(read_binding(reader, owner, decisions[key]) for key in decisions.keys() - subjects.keys()):
+        note(found)
+    return subjects
+
+
+async def read_binding(reader: ClusterReader, owner: Owner, decision: Decision) -> Manifest | None:
+    """A whole binding. Only a caller of the library may lack the permission, and need its ServiceAccount."""
+    read = partial(reader.get, resource_for(decision), decision.key.namespace, decision.key.name)
+    try:
+        return await read()
+    except Forbidden:
+        return await read(actor=actor_for(owner))

@@ -1,0 +1,1 @@
+"""The stage "render": computes the desired targets from the groups and their sources."""

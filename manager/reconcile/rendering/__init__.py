@@ -1,1 +1,0 @@
-"""Reads the sources, and renders the desired targets."""

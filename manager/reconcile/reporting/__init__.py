@@ -1,1 +1,0 @@
-"""Builds and saves the status of a parent."""

@@ -1,0 +1,1 @@
+"""The stage "rollout": lets a change reach the units in waves."""

@@ -1,0 +1,390 @@
+"""Plugs `spec.rollout` into a reconcile: starts a rollout, withholds the changes of waiting units, and starts the next wave."""
+
+from collections.abc import Callable
+from dataclasses import replace
+from datetime import datetime
+
+from copyhold.apis.intent import Intent, Rollout
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED, Record
+from copyhold.manager.common.pacing import paced
+from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.plan.planner import Proposal, owner_of, plan_units
+from copyhold.manager.reconcile.plan.survey import Survey, item_and_copy_failures, target_and_group_failures
+from copyhold.manager.reconcile.read.plan_context import NO_UNIT, PlanRequest, UnitProblem
+from copyhold.manager.reconcile.read.sources import Reads
+from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState, RolloutState
+from copyhold.manager.reconcile.write.backoff import retry
+from copyhold.manager.reconcile.write.health import POLL_PERIOD, HealthChecks
+from copyhold.manager.reconcile.write.restarts import Restarts
+from copyhold.manager.reconcile.write.step import Save
+from copyhold.policy.agenda.batching import forecast_size
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.plan.changes import with_record
+from copyhold.policy.plan.decision import Decision
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.plan.postponing.restore import is_restored
+from copyhold.policy.rollout.advance import Evidence, advance, ends_wave, next_check, time_left, with_joined
+from copyhold.policy.rollout.baseline import with_baseline, with_unit_baselines, without_baseline
+from copyhold.policy.rollout.blocked import AccessWaves
+from copyhold.policy.rollout.history import with_cause, with_result
+from copyhold.policy.rollout.items import ignore_list, is_on_ignore_list
+from copyhold.policy.rollout.messages import events, wave_event
+from copyhold.policy.rollout.progress import Phase, Progress, Requests, WaitingFor
+from copyhold.policy.rollout.revision import begin, is_deferred, is_starving
+from copyhold.policy.rollout.targets import Slot, Waiting, affects_wave, is_withdrawn_in_waves, pending_record, unready_units
+from copyhold.policy.rollout.waves import Fleet
+from copyhold.policy.tenancy import select
+
+SOON = 1.0
+"""The minimum seconds between two reads of a target. A unit is also read once more this long before its timeout."""
+
+
+class Waves:
+    """The rollout during one reconcile. Without `spec.rollout`, it withholds nothing."""
+
+    def __init__(self, ctx: ReconcileContext, state: ParentState) -> None:
+        self._ctx = ctx
+        self._state = state
+        self.reads = Reads()
+        self._requests = Requests.of(state.parent.annotations)
+        self._withheld_creates: set[Slot] = set()
+        self._waiting: Waiting | None = None
+        self._forecast: tuple[Progress, Fleet] | None = None
+        self._had_no_rollout = False  # in its status, so the parent is new or restored
+
+    async def resume(self, units: frozenset[str] | None) -> frozenset[str] | None:
+        """The requested units, the units of a wave that has just started, and the units that are about to time out.
+
+        A wave counts as started only if it was saved.
+        """
+        if (rollout := self._state.rollout) is None:
+            return units
+        await self._state.inventory.confirm()
+        rollout.progress = progress = Progress.of(self._state.inventory.status)
+        self.reads = dict(rollout.survey.kept_reads) if progress.backlog.superseded else {}
+        left = time_left(progress.health, rollout.survey.fleet.spec, self._ctx.clock.now())
+        late = (unit for unit, seconds in left.items() if seconds <= SOON)
+        return None if units is None else units.union(progress.due, late)
+
+    async def start(self, intent: Intent) -> None:
+        """Plan all units without writing, to find the current rollout. Raises the problems that block the parent."""
+        state = self._state
+        stored = Progress.of(self._state.inventory.status)
+        previous = state.rollout.survey if state.rollout else None
+        state.rollout = None
+        state.access_waves = None
+        self.reads = {}
+        if intent.rollout is None:
+            await self._update_baselines(stored, Progress())
+            return
+
+        continued_survey = None
+        problems = list(state.last_plan.all_problems())
+        if stored.phase is Phase.COMPLETE:
+            stored = _with_ignore_list(
+                stored, stored.items.ignore_list or ignore_list(item_and_copy_failures(problems, state.records))
+            )
+        elif previous and previous.is_of(intent):
+            continued_survey = previous
+        elif previous:
+            # The spec was edited during the rollout. Items that work again leave the ignore list, so that they can halt it.
+            failing = item_and_copy_failures(problems, state.records) + target_and_group_failures(
+                problems, state.records.failed.values()
+            )
+            still_failing = [(unit, name) for unit, name in failing if is_on_ignore_list(stored.items.ignore_list, name)]
+            stored = _with_ignore_list(stored, ignore_list(still_failing))
+        self._had_no_rollout = self._had_no_rollout or not stored.digests.revision
+        survey = await self._survey(intent, intent.rollout, self.reads, stored, continued_survey)
+        superseded = False
+        revision = survey.revision(stored, previous)
+        kept_reads = previous.kept_reads if previous else {}
+        # A source changes too often for the last units to be reached, so the rollout continues with its previous content.
+        if kept_reads and is_deferred(stored, revision, self._requests):
+            reads = dict(kept_reads)
+            earlier_survey = await self._survey(intent, intent.rollout, reads, stored, continued_survey)
+            earlier_revision = earlier_survey.revision(stored, previous)
+            if earlier_revision.groups == stored.digests.groups:
+                survey = earlier_survey
+                revision = earlier_revision
+                self.reads = reads
+                superseded = True
+
+        if stored.phase is Phase.COMPLETE:
+            survey.ignore(survey.ignore_list_for(problems, state.records))
+        withdrawn = survey.withdrawn(stored)
+        state.put_all({record.key: record for record in withdrawn})
+        progress = survey.with_blocked_changes(begin(stored, survey.fleet, revision, self._requests, superseded=superseded))
+        progress = survey.with_halt(progress, state.records, survey.problems)  # release 0.2.0 stored only the phase
+        progress = with_cause(stored, progress, survey.sources, state.parent.generation, self._ctx.clock.now())
+        await self._update_baselines(stored, progress)
+        unit_baselines = with_unit_baselines(
+            progress.digests.unit_baselines, {record.unit for record in withdrawn}, state.records
+        )
+        progress = replace(progress, digests=replace(progress.digests, unit_baselines=unit_baselines), items=survey.items)
+        if is_starving(progress, self._requests):
+            survey.kept_reads = {source: self.reads[source] for source in survey.shared_sources}
+        state.rollout = RolloutState(progress, survey)
+
+    async def _update_baselines(self, before: Progress, after: Progress) -> None:
+        """Record the payloads when a rollout starts, and forget them when it is complete."""
+        if (before.phase is Phase.COMPLETE) == (after.phase is Phase.COMPLETE):
+            return
+        update = without_baseline if after.phase is Phase.COMPLETE else with_baseline
+        async for key in paced(list(self._state.records)):
+            if record := self._state.records.get(key):
+                self._state.put(key, update(record))
+
+    async def forecast(self, intent: Intent, reads: Reads) -> Callable[[Decision], bool]:
+        """A test of whether a decision would wait for a wave. It stores nothing.
+
+        The first wave counts as started, and so do the waves that `pace_access` has started.
+        """
+        if intent.rollout is None:
+            return lambda _decision: False
+        stored = Progress.of(self._state.inventory.status)
+        survey = await self._survey(intent, intent.rollout, reads, stored)
+        progress = begin(stored, survey.fleet, survey.revision(stored), self._requests)
+        if progress.digests.revision != stored.digests.revision:
+            # A blocked parent stores no rollout, and a unit whose withdrawn bindings it has removed no longer looks outdated.
+            # Only the first wave of all units counts as started, or each forecast would begin one wave later.
+            first = next(survey.fleet.waves(survey.fleet.units, frozenset(), frozenset()), frozenset())
+            backlog = replace(progress.backlog, pending=progress.pending | (progress.due - first))
+            progress = replace(progress, backlog=backlog)
+        if access := self._state.access_waves:
+            backlog = replace(progress.backlog, pending=progress.pending - access.started_in(progress))
+            progress = replace(progress, backlog=backlog)
+        self._forecast = (progress, survey.fleet)
+
+        plan_ctx = self._ctx.scheduler.plan_context(self._state.parent)
+        tenants = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).tenants or plan_ctx.tenancy.tenants
+        waits = Waiting(progress, survey.fleet.units, tenants, survey.changing(progress), survey.current_groups)
+        withdrawn = {record.key: record for record in survey.withdrawn(stored)}
+
+        def postponed(decision: Decision) -> bool:
+            latest = self._state.records.get(decision.key)  # a concurrent reconcile may have started the rollout by now
+            marked = latest if is_withdrawn_in_waves(latest) else withdrawn.get(decision.key)
+            return waits(with_record(decision, marked) if marked else decision)
+
+        return postponed
+
+    def pace_access(self) -> Result:
+        """After the forecast of a blocked parent, start or schedule the next wave of its withdrawn access."""
+        state = self._state
+        if self._forecast is None:
+            state.access_waves = None
+            return Result()
+
+        now = self._ctx.clock.now()
+        keys = (key for key, revocation in state.revocations.items() if revocation.reason == Reason.ROLLOUT_PENDING)
+        waiting = frozenset(state.records[key].unit for key in keys if key in state.records)
+        before = state.access_waves or AccessWaves()
+        state.access_waves = after = before.advanced(*self._forecast, waiting, self._requests, now)
+        if after.due:
+            return Result({WHOLE: (after.due - now).total_seconds()})
+        return Result() if after == before else Result({WHOLE: 0.0})
+
+    async def store(self, save: Save) -> None:
+        """Store a rollout that `start` has begun, before its first write."""
+        state = self._state
+        if state.rollout is None:
+            return
+        progress = state.rollout.progress
+        if progress.due and progress.digests.revision != Progress.of(state.inventory.status).digests.revision:
+            await save()
+            self._ctx.observer.event(state.parent, *wave_event(progress, state.parent))
+
+    async def _survey(
+        self, intent: Intent, spec: Rollout, reads: Reads, stored: Progress, previous: Survey | None = None
+    ) -> Survey:
+        ctx = self._ctx
+        state = self._state
+        survey = Survey(intent, spec, stored.items, previous)
+        plan_ctx = ctx.scheduler.plan_context(state.parent)
+        units = list(select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).units) or [NO_UNIT]
+        size = forecast_size(intent, state.records, state.inventory.layout)
+        for at in range(0, len(units), size):
+            request = PlanRequest(ctx.clock.now(), frozenset(units[at : at + size]))
+            proposal = await plan_units(plan_ctx, state.parent, intent, state.records, request, reads)
+            for failure in proposal.problems:
+                if isinstance(failure.problem, Unavailable):  # an outage must not look like a change
+                    raise failure.problem
+            await survey.add(state.parent, proposal, reads)
+        survey.conclude(state.records, is_running=stored.phase is not Phase.COMPLETE)
+        return survey
+
+    async def pin_inputs(self, proposal: Proposal) -> bool:
+        """Whether the plan is made from the inputs that the rollout distributes. See `Survey.pin_inputs`."""
+        return self._state.rollout is None or await self._state.rollout.survey.pin_inputs(
+            self._state.parent, proposal, self.reads
+        )
+
+    def accept(self, proposal: Proposal, units: frozenset[str] | None) -> None:
+        """Update the rollout with the units that join, leave or change."""
+        if (rollout := self._state.rollout) is None:
+            self._waiting = None
+            return
+        survey = rollout.survey
+        tenants = proposal.selection.tenants or (proposal.tenancy.tenants if proposal.tenancy else ())
+        if rollout.progress.phase is not Phase.COMPLETE:
+            survey.ignore_edited(proposal)
+        survey.update(survey.planned(proposal), units)
+        groups = survey.changing(rollout.progress)
+        progress = rollout.progress
+        halted = survey.halted(progress, self._state.records)
+        self._waiting = Waiting(
+            progress, survey.fleet.units, tenants, groups, survey.current_groups, self._withheld_creates, halted
+        )
+
+    def postpones(self, decision: Decision) -> bool:
+        """Whether a decision waits for a later wave."""
+        return self._waiting is not None and self._waiting(decision)
+
+    def withhold(self, plan: Plan) -> Plan:
+        """The plan without the changes that wait for a later wave. Their records are marked as pending."""
+        state = self._state
+        if state.rollout is None or not (state.rollout.progress.pending or state.rollout.progress.halt):
+            return plan
+        decisions = []
+        restored = self._had_no_rollout and is_restored(state.parent)
+        for decision in plan.decisions:
+            if not self.postpones(decision):
+                decisions.append(decision)
+                continue
+            key = decision.key
+            record = decision.item.record
+            state.put(key, pending_record(decision, plan.owner, restored=restored))
+            state.health.pop(key, None)
+            if record is None or not record.uid:
+                self._withheld_creates.add(Slot.of(decision.source))
+        return plan.having(decisions)
+
+    async def report(self, save: Save) -> Result:
+        """End a reconcile. A new wave is only saved here, and the next reconcile applies it."""
+        ctx = self._ctx
+        state = self._state
+        result = Result()
+        if (rollout := state.rollout) is None:
+            await save()
+            return result
+
+        survey = rollout.survey
+        before = rollout.progress
+        if before.halt:
+            before = with_joined(before, survey.fleet.units.intersection(slot.unit for slot in self._withheld_creates))
+        evidence = self._evidence(rollout)
+        after = advance(before, survey.fleet, evidence, self._requests, ctx.clock.now())
+        if ends_wave(before, after):
+            failures = await self._read_again(before, result)
+            for unit, problem in failures.items():
+                result.merge(retry(state, unit, [problem]))
+            evidence = replace(self._evidence(rollout), unread=bool(failures))
+            after = advance(before, survey.fleet, evidence, self._requests, ctx.clock.now())
+
+        problems = ((failure.unit, failure.group.path) for failure in self._problems(rollout))
+        after = with_result(survey.with_halt(after, state.records, problems), ctx.clock.now())
+        after = replace(after, items=survey.items)
+        if after.phase is Phase.COMPLETE:
+            after = _with_ignore_list(after, survey.ignore_list_for(list(state.last_plan.all_problems()), state.records))
+        await self._update_baselines(before, after)
+        rollout.progress = after
+        await save()
+        for event in events(before, after, self._requests, state.parent):
+            ctx.observer.event(state.parent, *event)
+
+        if after.phase is Phase.COMPLETE:
+            survey.finish()
+        if not is_starving(after, self._requests):
+            survey.kept_reads = {}
+            result.requeue_after(WHOLE, 0.0 if before.backlog.superseded else None)
+
+        may_be_restoring = self._had_no_rollout and bool(self._withheld_creates)
+        if may_be_restoring and after.pending:
+            result.requeue_after(WHOLE, SOON)  # before their kind is watched, restored targets look absent
+        result.requeue_after(NO_UNIT, next_check(after, survey.fleet.spec, evidence, ctx.clock.now()))
+        result.merge(self._polls(after, evidence, ctx.clock.now()))
+        return result
+
+    def _problems(self, rollout: RolloutState) -> list[UnitProblem]:
+        """The render problems that affect the rollout. The problem of a pending unit is ignored until its wave starts."""
+        waiting = rollout.progress.pending
+        return [
+            failure
+            for failure in self._state.last_plan.all_problems()
+            if not rollout.survey.is_immediate(failure.group.path)
+            and rollout.survey.can_halt(failure, self._state.records.parts)
+            and not _failed_before(rollout, failure)
+            and (failure.unit not in waiting or failure.unit in rollout.progress.failures)
+        ]
+
+    def _evidence(self, rollout: RolloutState) -> Evidence:
+        state = self._state
+        progress = rollout.progress
+
+        def is_outdated(key: Key) -> bool:
+            return key in state.health and state.health[key].outdated
+
+        def may_recover(record: Record) -> bool:
+            return record.unit in progress.health.recovering or is_outdated(record.key)
+
+        problems = ((failure.unit, failure.problem.reason) for failure in self._problems(rollout))
+        leaving = state.leaving
+        cannot_prune = {failure.unit for failure in state.last_plan.all_problems() if _failed_before(rollout, failure)}
+
+        def is_ignored(record: Record) -> bool:
+            if rollout.survey.current_groups.restarts_without_wait(record):
+                return True
+            is_left_over = record.unit in cannot_prune and not rollout.survey.is_rendered(record)
+            return is_left_over or _failed_before(rollout, record) or rollout.survey.is_ignored(record, leaving)
+
+        unready = unready_units(state.records, leaving, problems, state.retries.unwanted.keys(), may_recover, is_ignored)
+        current = progress.position.current
+        if not state.health or not current:
+            return Evidence(unready)
+
+        outdated = (state.records[key] for key in state.records.of((*current, SHARED)) if is_outdated(key))
+        applies = sorted((record.last_apply, record.unit) for record in outdated if affects_wave(record) and record.last_apply)
+        return Evidence(unready, {unit: parse_time(time) for time, unit in applies})
+
+    async def _read_again(self, progress: Progress, result: Result) -> dict[str, Problem]:
+        """Read the health of the current wave again. For the earlier waves, a watch is enough. Returns the problems by unit."""
+        state = self._state
+        checks = HealthChecks(self._ctx, state, owner_of(state.parent, state.last_plan.identity))
+        checks.repeat(state.records.of((*progress.position.current, SHARED)), trust_watch=False)
+        checks.repeat(state.records.of(progress.position.earlier - progress.position.current), trust_watch=True)
+        restarts = Restarts(self._ctx, state)
+        restarts.repeat(state.records.of(progress.position.current))
+        return dict((*await checks.run(), *await restarts.run(result)))
+
+    def _polls(self, progress: Progress, evidence: Evidence, now: datetime) -> Result:
+        """Without a watch, read the awaited units often at first, and all changed units during an interval."""
+        result = Result()
+        if progress.phase is not Phase.PROGRESSING or not self._state.health or not self._ctx.scheduler.unwatched(self._state):
+            return result
+        unconfirmed = {unit: evidence.unconfirmed[unit] for unit in evidence.seconds_for_status(progress, now)}
+        for unit, since in (unconfirmed | dict(progress.health.unhealthy)).items():
+            result.requeue_after(unit, min(max((now - since).total_seconds() / 2, SOON), POLL_PERIOD))
+        result.requeue_after(WHOLE, POLL_PERIOD if progress.waiting_for == WaitingFor.INTERVAL else None)
+        return result
+
+
+def _failed_before(rollout: RolloutState, failure: Record | UnitProblem) -> bool:
+    """A complete rollout keeps reporting its own failures. Only the next one ignores them."""
+    return rollout.progress.phase is not Phase.COMPLETE and rollout.survey.failed_before(failure)
+
+
+def _with_ignore_list(progress: Progress, ignored: frozenset[str]) -> Progress:
+    return replace(progress, items=replace(progress.items, ignore_list=ignored))
+
+
+def progress_of(state: ParentState) -> Progress | None:
+    """The progress of the rollout. A parent that is blocked or cordoned keeps its stored progress."""
+    parent = state.parent
+    stored = state.inventory.status
+    if parent.deleting or "rollout" not in (parent.object.get("spec") or {}):
+        return None
+    if state.rollout:
+        return state.rollout.progress
+    return Progress.of(stored) if "rollout" in stored else None

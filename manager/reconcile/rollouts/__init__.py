@@ -1,1 +1,0 @@
-"""Plugs `spec.rollout` into a reconcile."""

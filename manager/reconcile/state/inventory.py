@@ -1,0 +1,467 @@
+"""Loads and saves the records of a parent's targets, in its status and in TargetRecords. A *shard* here is one TargetRecord.
+
+`policy.state.writes` defines the order of the writes, which ensures that a crash loses no target.
+`Inventory` raises the cluster's problems, and:
+
+    Blocked (Unresolved)  a TargetRecord is missing or damaged; an administrator must act
+    Stale                 another client has written; load the inventory again
+    Gone                  the parent is deleted
+"""
+
+import asyncio
+from collections.abc import Collection, Iterator
+from contextlib import contextmanager
+from dataclasses import replace as changed
+from functools import partial
+from typing import Any
+
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import FINALIZER, GROUP, Key, Manifest, older
+from copyhold.apis.problems import Blocked, Gone, Invalid, Problem, Stale
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.status_format import CURRENT_FORMAT, FORMAT
+from copyhold.manager.common.pacing import paced
+from copyhold.manager.kube.interfaces import Cluster, Resource
+from copyhold.manager.reconcile.read.live import read_parent
+from copyhold.manager.reconcile.state.packed import packed
+from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.rollout.progress import is_rolling_out
+from copyhold.policy.ssa.entries import version_test
+from copyhold.policy.state.items import records_of
+from copyhold.policy.state.layout import FULL, Layout, index_of
+from copyhold.policy.state.save_order import shard_writes
+from copyhold.policy.state.shards import Shard, decode
+from copyhold.policy.state.values import Records, unreadable
+from copyhold.policy.state.writes import (
+    MAX_PARENT_BYTES,
+    StoredInventory,
+    StoredShard,
+    WritePlan,
+    plan_shards,
+    plan_update,
+    plan_write,
+    stored_size,
+)
+
+API_VERSION = f"{GROUP}/v1alpha1"
+KIND = "TargetRecord"
+RECORD_OF = f"{GROUP}/record-of"  # label on every shard: the UID of the parent
+
+STATUS_FIELDS = frozenset({"size", "records", "processedItems"})  # the status fields that the inventory writes
+
+ATTEMPTS = 5  # to write the status of a parent whose spec or metadata keeps changing
+
+
+class Inventory:
+    """The stored records of one parent. It writes only differences, and `records` changes only after a complete save.
+
+    The Lease should exclude other writers. A concurrent write is detected by resourceVersion, and raises Stale.
+    """
+
+    def __init__(self, cluster: Cluster, parent: Parent, record: Resource | None, resource: Resource, *, inline: bool) -> None:
+        self.any_count = False  # whether only the size of the parent limits the records in its status
+        self.expected = 0  # how many records a running fan-out will have
+        self.records: dict[Key, Record] = {}
+        self.failure: Problem | None = None  # why the last write failed
+        self._byte_limit = MAX_PARENT_BYTES  # bytes up to which items may fill the parent
+        self._cluster = cluster
+        self._parent = parent  # its latest known version
+        self._record_resource = record
+        self._parent_resource = resource
+        self._inline = inline  # whether the status may list the records
+        self._stored = StoredInventory()
+        self._shards: dict[str, Manifest] = {}  # each stored shard's metadata
+        self._saved_index: RecordIndex | None = None  # it differs from `records` only in its changed keys
+        self._sent: Manifest | None = None  # the status last sent, if the API server stored another one
+        self._maybe_stored: list[Manifest] = []  # other statuses that may be stored even if no other client wrote
+        # Identifies the controller to admission, which protects the status of a permit.
+        self._admission_proof = parent.uid if parent.traits.signed_status else ""
+        self._has_format = parent.traits.in_controller and not parent.traits.signed_status
+
+    def after(self, parent: Parent) -> Parent:
+        """The newer of `parent` and the latest response, with the saved status.
+
+        If the parent was deleted just before the save, only the response may show that.
+        The watch event of the deletion then has the same resourceVersion.
+        """
+        if not older(self._version, parent.resource_version):
+            return Parent(parent.kind, self._parent.object | {"status": self._parent.status})
+        metadata = {**parent.object["metadata"], "resourceVersion": self._version}
+        return Parent(parent.kind, {**parent.object, "metadata": metadata, "status": self._parent.status})
+
+    def pack(self, other: Parent) -> None:
+        """Compress the parent. If the packed parent `other` is equal, the two share their memory."""
+        self._parent = packed(self._parent, other)
+
+    @property
+    def layout(self) -> Layout:
+        """How the stored records are divided among TargetRecords."""
+        return self._stored.layout
+
+    @property
+    def _version(self) -> str:
+        return self._parent.resource_version
+
+    @property
+    def status(self) -> Manifest:
+        """The status as it was last read or written: the base of the next patch."""
+        return self._parent.status if self._sent is None else self._sent
+
+    @classmethod
+    async def unread(cls, cluster: Cluster, parent: Parent) -> Inventory:
+        """An inventory whose records are not loaded. It may only `amend` the status."""
+        resource = await cluster.resource(parent.kind.api_version, parent.kind.kind)
+        return cls(cluster, parent, None, resource, inline=parent.traits.native_status)
+
+    @classmethod
+    async def load(cls, cluster: Cluster, parent: Parent) -> Inventory:
+        """Load the inventory. Only native kinds list records in their status; the others always use TargetRecords."""
+        while True:
+            inventory = await cls.unread(cluster, parent)
+            try:
+                await inventory._read()
+                return inventory
+            except Blocked as problem:
+                if problem.reason is not Reason.UNRESOLVED:
+                    raise
+                # The cached parent may predate a change of the shard layout: try again with the latest version.
+                fresh = await _latest(cluster, parent)
+                if fresh.resource_version == parent.resource_version:
+                    raise
+                parent = fresh
+
+    async def indexed(self) -> RecordIndex:
+        """A copy of the loaded records. A save of this copy encodes only the TargetRecords of its changes."""
+        index = RecordIndex()
+        async for key, record in paced(self.records.items()):
+            index[key] = record
+        index.drain()
+        self._saved_index = index
+        return index
+
+    def catch_up_with(self, parent: Parent) -> None:
+        """Adopt the resourceVersion of a newer parent whose status is unchanged. That avoids a conflict on the next save."""
+        if older(self._version, parent.resource_version) and parent.status == self._parent.status:
+            self._parent = parent
+
+    async def confirm(self) -> None:
+        """After a write of the status that got no response, read whether it was stored. Raises like `write`."""
+        if self._maybe_stored:
+            await self._reload_parent()
+            if self._parent.status == self._maybe_stored[-1]:
+                self._maybe_stored = []
+
+    async def write(self, records: dict[Key, Record], status: Manifest) -> bool:
+        """Save the records, and the status without the inventory's fields. Returns False if nothing changed."""
+        with self._noting_failure():
+            return await self._write(records, status)
+
+    async def write_shards(self, records: RecordIndex) -> bool:
+        """Save the records without the status. Returns False if that is not enough, and the caller must `write` both.
+
+        It is enough if no shard overflows, no rollout runs, and the API server confirms that the parent is unchanged.
+        The number of shards changes only with the next `write`, so that no create waits for that.
+        """
+        if records is not self._saved_index or self._maybe_stored or is_rolling_out(self.status):
+            return False
+        self._saved_index = None
+        keys = records.drain()
+        plan = plan_shards(self._parent.uid, self._stored, records, keys)
+        if plan is None:
+            return False
+        updates = {key: records[key] for key in keys if key in records}
+        with self._noting_failure():
+            await self._put_all(plan)
+            self._note_saved(plan, keys, updates, records)
+            live = await read_parent(self._cluster, self._parent)
+        return live is not None and live.resource_version == self._version
+
+    @contextmanager
+    def _noting_failure(self) -> Iterator[None]:
+        self.failure = None
+        try:
+            yield
+        except Problem as problem:
+            self.failure = problem
+            raise
+
+    async def amend(self, fields: Manifest) -> None:
+        """Set some fields of the status, and leave the stored records as they are."""
+        await self._write_status(self.status | fields)
+
+    async def _write(self, records: dict[Key, Record], status: Manifest) -> bool:
+        saved = self._saved_index
+        self._saved_index = None  # after a failure, the next save compares all records
+        index = records if isinstance(records, RecordIndex) else None
+        keys: Collection[Key] = index.drain() if index is not None else ()
+
+        uid = self._parent.uid
+        plan = None
+        free_bytes = self._byte_limit - stored_size(self._parent.object | {"status": status})
+        in_waves = is_rolling_out(status)
+        if index is not None and index is saved and not self.any_count:
+            plan = plan_update(
+                uid, self._stored, index, keys, inline=self._inline, room=free_bytes, expected=self.expected, in_waves=in_waves
+            )
+        # Both branches copy the records, because other tasks change the records during the writes.
+        if plan is not None:
+            updates = {key: records[key] for key in keys if key in records}
+        else:
+            updates = dict(records)
+            keys = self.records.keys()
+            plan = await self._plan_all(updates, free_bytes, in_waves=in_waves)
+
+        await self._put_all(plan)
+        try:
+            status_written = await self._write_status(_without_nulls(status | plan.status))
+        except Invalid:
+            if not plan.status.get("processedItems"):
+                raise
+            self._byte_limit = 0  # this server's limit may be lower than the default: keep all items out of the status
+            return await self._write(records, status)
+
+        self._note_saved(plan, keys, updates, index)
+        if plan.drops:
+            await self.drop_unused()
+        return bool(plan.puts or status_written or plan.drops)
+
+    async def _put_all(self, plan: WritePlan) -> None:
+        """Write the shards. If one write fails, its error is raised only after the others have ended."""
+        for writes in shard_writes(self._stored, plan):
+            puts = (self._put(shard, content, plan) for shard, content in writes)
+            for failure in filter(None, await asyncio.gather(*puts, return_exceptions=True)):
+                raise failure
+
+    def _note_saved(self, plan: WritePlan, keys: Collection[Key], updates: Records, index: RecordIndex | None) -> None:
+        for key in set(keys).difference(updates):
+            self.records.pop(key, None)
+        self.records.update(updates)
+        self._stored = plan.stored
+        self._saved_index = index
+
+    async def _plan_all(self, records: dict[Key, Record], free_bytes: int, *, in_waves: bool) -> WritePlan:
+        """Plan a write of all records. Many shards are encoded in a thread, because that would block the event loop."""
+        planning = partial(
+            plan_write, inline=self._inline, room=free_bytes, any_count=self.any_count, expected=self.expected, in_waves=in_waves
+        )
+        arguments = self._parent.uid, self._stored, records
+        return planning(*arguments) if len(records) <= FULL else await asyncio.to_thread(planning, *arguments)
+
+    async def forget(self) -> None:
+        """Delete the TargetRecords after the last target.
+
+        The status is written first, so that a crash does not look like a loss.
+        """
+        if self._stored.layout.shards:
+            await self.write({}, without_inventory(self.status))
+
+    async def _target_records(self) -> Resource:
+        """The resource of TargetRecords. A small inventory works without their CRD."""
+        self._record_resource = self._record_resource or await self._cluster.resource(API_VERSION, KIND)
+        return self._record_resource
+
+    async def _read(self) -> None:
+        index = index_of(self._parent.uid, self._parent.status)
+        if not index.layout.shards:
+            self.records = records_of(self._parent.status.get("processedItems") or [])
+            return
+
+        parts: dict[str, StoredShard] = {}
+        for name in index.names:
+            live = await self._cluster.get(await self._target_records(), "", name)
+            if live is None:
+                raise unreadable(f"TargetRecord {name} is listed in the status of {self._parent}, but does not exist")
+            # A digest that differs from the status means a crash between the two writes. The shard is the newer one.
+            found = decode(_shard(live))
+            self._shards[name] = live["metadata"]
+            parts[name] = StoredShard(found, live["digest"])
+            self.records |= found
+        self._stored = StoredInventory(index.layout, parts)
+
+    async def _put(self, shard: Shard, content: Records, plan: WritePlan) -> None:
+        metadata = self._shards.get(shard.name)
+        answer = await (self._replace(shard, metadata) if metadata else self._create(shard))
+        self._shards[shard.name] = answer["metadata"]
+        # If a later write fails, the next save starts from this shard. A new layout takes effect only once the status names it.
+        if plan.stored.layout == self._stored.layout:
+            parts = dict(self._stored.parts) | {shard.name: StoredShard(content, shard.digest)}
+            self._stored = changed(self._stored, parts=parts)
+
+    async def _create(self, shard: Shard) -> Manifest:
+        record = await self._target_records()
+        try:
+            return await self._cluster.create(record, "", self._manifest(shard, {}))
+        except Gone:
+            raise
+        except Stale:
+            # A crash left it behind, or the response to the create was lost. The status does not list it yet.
+            live = await self._cluster.get(record, "", shard.name)
+            if live is None:
+                raise
+            if live.get("digest") == shard.digest:
+                return live
+            return await self._cluster.replace(record, self._manifest(shard, live["metadata"]))
+
+    async def _replace(self, shard: Shard, metadata: Manifest) -> Manifest:
+        record = await self._target_records()
+        try:
+            return await self._cluster.replace(record, self._manifest(shard, metadata))
+        except Gone:
+            return await self._create(shard)  # another client deleted it: restore it
+        except Stale:
+            live = await self._cluster.get(record, "", shard.name)
+            if live is None:
+                raise
+            if live.get("digest") == shard.digest:
+                return live  # the response to an earlier replace was lost
+            known = self._stored.parts.get(shard.name)
+            if known is not None and live.get("digest") == known.digest:  # only its metadata changed
+                return await self._cluster.replace(record, self._manifest(shard, live["metadata"]))
+            raise
+
+    def _manifest(self, shard: Shard, metadata: Manifest) -> Manifest:
+        parent = self._parent
+        kept = {name: metadata[name] for name in ("resourceVersion", "uid", "annotations") if metadata.get(name)}
+        others = [finalizer for finalizer in metadata.get("finalizers") or [] if finalizer != FINALIZER]
+        labels = dict(metadata.get("labels") or {}) | {RECORD_OF: parent.uid}
+        return {
+            "apiVersion": API_VERSION,
+            "kind": KIND,
+            "metadata": {"name": shard.name, "labels": labels, "finalizers": [FINALIZER, *others]} | kept,
+            "parent": {
+                "group": parent.kind.group,
+                "kind": parent.kind.kind,
+                "namespace": parent.namespace,
+                "name": parent.name,
+                "uid": parent.uid,
+            },
+            "shard": shard.number,
+            "count": shard.count,
+            "digest": shard.digest,
+            "data": shard.data,
+        }
+
+    async def drop_unused(self) -> None:
+        """Delete this parent's unused TargetRecords: those of the previous layout, and those that a crash left behind."""
+        record = await self._target_records()
+        listing = await self._cluster.list(record, labels=f"{RECORD_OF}={self._parent.uid}", metadata=True)
+        for item in listing.items:
+            if item["metadata"]["name"] not in self._stored.parts:
+                await drop_shard(self._cluster, record, item["metadata"])
+                self._shards.pop(item["metadata"]["name"], None)
+
+    async def _write_status(self, wanted: Manifest) -> bool:
+        wanted = wanted | CURRENT_FORMAT if self._has_format else wanted
+        for attempt in range(ATTEMPTS):
+            patch = merge_patch(self.status, wanted)
+            if not patch:
+                return attempt > 0  # an earlier attempt succeeded, but its response was lost
+            self._maybe_stored.append(wanted)
+            try:
+                answer = await self._send(patch, wanted)
+            except Gone, Invalid, Blocked:
+                self._maybe_stored.pop()  # it was certainly not stored
+                raise
+            except Stale:
+                await self._reload_parent()
+            else:
+                self._accept(answer, wanted)
+                return True
+        raise Stale(f"{self._parent} changes faster than its status can be written")
+
+    async def _send(self, patch: Manifest, wanted: Manifest) -> Manifest:
+        """Patch the status, or replace it as a whole.
+
+        A converted status differs from the stored one, and a merge patch would drop the nulls in the targets of a permit.
+        """
+        where = self._parent_resource, self._parent.namespace, self._parent.name
+        is_converted = FORMAT in patch and bool(self.status)
+        if is_converted or (self._parent.traits.signed_status and _has_null_in_targets(patch)):
+            operations: list[Manifest] = [version_test(self._version), {"op": "add", "path": "/status", "value": wanted}]
+            return await self._cluster.json_patch(*where, operations, subresource="status", proof=self._admission_proof)
+
+        body = {"metadata": {"resourceVersion": self._version}, "status": patch}
+        return await self._cluster.merge_patch(*where, body, subresource="status", proof=self._admission_proof)
+
+    async def _reload_parent(self) -> None:
+        """Read the parent's resourceVersion again. Raises Stale if another client has changed the status."""
+        live = await _latest(self._cluster, self._parent)
+        if live.status != self._parent.status and live.status not in self._maybe_stored:
+            raise Stale(f"the status of {self._parent} was changed by another client")
+        self._parent = live
+        self._sent = None
+
+    def _accept(self, answer: Manifest, wanted: Manifest) -> None:
+        # The API server may prune or default fields, so later versions are compared with its response.
+        self._parent = Parent(self._parent.kind, {"status": wanted} | answer)
+        self._maybe_stored = []
+        self._sent = None if self._parent.status == wanted else wanted
+
+
+def without_inventory(status: Manifest) -> Manifest:
+    """The status without the fields that the inventory writes."""
+    return {name: value for name, value in status.items() if name not in STATUS_FIELDS}
+
+
+def merge_patch(before: Manifest, after: Manifest) -> Manifest:
+    """The JSON merge patch (RFC 7386) from `before` to `after`, which must contain no nulls. Empty if they are equal."""
+    patch: dict[str, Any] = {name: None for name in before if name not in after}
+    for name, value in after.items():
+        old = before.get(name)
+        if isinstance(old, dict) and isinstance(value, dict):
+            if inner := merge_patch(old, value):
+                patch[name] = inner
+        elif name not in before or old != value:
+            patch[name] = value
+    return patch
+
+
+def _has_null_in_targets(status: Manifest) -> bool:
+    groups = (status.get("request") or {}).get("resources") or ()
+    return any(map(_has_null, groups))
+
+
+def _has_null(value: Any) -> bool:
+    if isinstance(value, dict):
+        return any(map(_has_null, value.values()))
+    if isinstance(value, list):
+        return any(map(_has_null, value))
+    return value is None
+
+
+def _without_nulls(value: Manifest) -> Manifest:
+    # A null in a merge patch removes the field, so a status with nulls would never equal the stored one.
+    return {
+        name: _without_nulls(inner) if isinstance(inner, dict) else inner for name, inner in value.items() if inner is not None
+    }
+
+
+async def _latest(cluster: Cluster, parent: Parent) -> Parent:
+    """Read the whole parent. Raises Gone if it was deleted or replaced."""
+    live = await read_parent(cluster, parent, metadata=False)
+    if live is None:
+        raise Gone(f"{parent} no longer exists")
+    return live
+
+
+def _shard(live: Manifest) -> Shard:
+    try:
+        return Shard(live["metadata"]["name"], live["shard"], live["count"], live["digest"], live["data"])
+    except KeyError as error:
+        raise unreadable(f"TargetRecord {live['metadata']['name']} has no field {error}") from error
+
+
+async def drop_shard(cluster: Cluster, record: Resource, metadata: Manifest) -> None:
+    """Remove the finalizer of a TargetRecord, and delete it. Raises Stale if it changed concurrently."""
+    name = metadata["name"]
+    try:
+        version = metadata["resourceVersion"]
+        if FINALIZER in (metadata.get("finalizers") or []):
+            others = [finalizer for finalizer in metadata["finalizers"] if finalizer != FINALIZER]
+            patch = {"metadata": {"resourceVersion": version, "finalizers": others}}
+            version = (await cluster.merge_patch(record, "", name, patch))["metadata"]["resourceVersion"]
+        if not metadata.get("deletionTimestamp"):
+            await cluster.delete(record, "", name, uid=metadata["uid"], resource_version=version)
+    except Gone:
+        return  # already deleted

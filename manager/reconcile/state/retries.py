@@ -1,0 +1,105 @@
+"""The failure counts and the throttles of one parent."""
+
+from collections.abc import Iterable, Iterator, Mapping, Set
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+
+from copyhold.apis.meta import Key
+from copyhold.apis.reasons import Reason
+from copyhold.policy.plan.decision import Decision, Verb
+from copyhold.policy.plan.postponing.settling import LONGEST_DELAY, SETTLED, Rewrites, is_rewrite
+from copyhold.policy.write.backoff import FIGHT_CAP, FIGHT_WINDOW
+
+TIMER_SLACK = 0.01
+"""Seconds by which a timer may fire early."""
+
+POLL_CAP = 30.0
+"""The maximum seconds between two checks of a wait that no event ends."""
+
+_AFTER_DELAY = (Reason.HANDOVER_PENDING, Reason.CONFIRMATION_PENDING, Reason.CONTENTS_PENDING)
+"""The reasons that a removal gets only after its delay."""
+
+
+@dataclass(slots=True)
+class Retries:
+    """The failure counts of units, and the throttles of targets. Times are monotonic seconds."""
+
+    attempts: dict[str, int] = field(default_factory=dict)
+    repairs: dict[Key, list[float]] = field(default_factory=dict)
+    unwanted: dict[Key, float] = field(default_factory=dict)  # the targets that wait for their removal, and since when
+    polling_since: float | None = None
+    rewrites: dict[Key, Rewrites] = field(default_factory=dict)  # the oldest first
+
+    def poll_delay(self, now: float, *, waiting: bool) -> float | None:
+        """Seconds until the next check of a wait that no event ends. They double while the parent is `waiting`."""
+        if not waiting:
+            self.polling_since = None
+            return None
+        if self.polling_since is None:
+            self.polling_since = now
+        return min(max(now - self.polling_since, 1.0), POLL_CAP)
+
+    def failed(self, unit: str) -> int:
+        """Count a failure of a unit. Returns the number of earlier failures."""
+        self.attempts[unit] = self.attempts.get(unit, 0) + 1
+        return self.attempts[unit] - 1
+
+    def reset(self, unit: str) -> None:
+        """Forget the failures of a unit."""
+        self.attempts.pop(unit, None)
+
+    def reset_unchanged(self, earlier: Mapping[str, int], units: Iterable[str]) -> None:
+        """Forget the failures of those units that have not failed again. A deleted item has no write that would do so."""
+        for unit in units:
+            if self.attempts.get(unit) == earlier.get(unit):
+                self.reset(unit)
+
+    @contextmanager
+    def counting_from(self, earlier: Mapping[str, int], units: Iterable[str]) -> Iterator[None]:
+        """Count the failures of pruning from the `earlier` counts. Applying and pruning must not reset each other's back-off."""
+        after_applies = {unit: count for unit, count in self.attempts.items() if count > earlier.get(unit, 0)}
+        self.attempts |= {unit: earlier[unit] for unit in units if unit in earlier}
+        yield
+        self.attempts |= after_applies
+
+    def keep(self, keys: Set[Key]) -> None:
+        """These targets no longer wait for their removal."""
+        for key in self.unwanted.keys() & keys:
+            del self.unwanted[key]
+
+    def postpone(self, keys: Iterable[Key], since: float) -> None:
+        """These targets have waited for their removal since this time."""
+        self.unwanted |= dict.fromkeys(keys, since)
+
+    def repaired(self, key: Key, now: float) -> None:
+        """Record a drift repair, and drop the repairs that no longer count."""
+        self.repairs[key] = [*(at for at in self.repairs.get(key, ()) if now - at < FIGHT_WINDOW + FIGHT_CAP), now]
+
+    def rewrote(self, key: Key, generation: int, now: float) -> None:
+        """Count a write to a source. The count outlasts a removal, because a target may be rendered only while it is absent."""
+        earlier = self.rewrites.pop(key, None)
+        writes = earlier.writes if earlier is not None and earlier.generation == generation else 0
+        self.rewrites[key] = Rewrites(writes + 1, now, generation)
+        while now - self.rewrites[oldest := next(iter(self.rewrites))].last > 2 * LONGEST_DELAY:
+            del self.rewrites[oldest]
+
+    def rewrite_wait(self, decision: Decision, generation: int, now: float) -> float:
+        """Seconds until a decision may write to a source again. A target that has settled is forgotten."""
+        rewrites = self.rewrites.get(decision.key)
+        if rewrites is None:
+            return 0.0
+        if decision.reason in SETTLED:
+            del self.rewrites[decision.key]
+            return 0.0
+        return rewrites.wait(generation, now) if is_rewrite(decision) else 0.0
+
+    def removal_wait(self, decision: Decision, now: float, delay: float) -> float:
+        """Seconds until a decision may be executed: a removal waits for `delay`, counted from when it was first planned."""
+        since = self.unwanted.pop(decision.key, now)
+        has_waited = decision.item.record is not None and decision.item.record.reason in _AFTER_DELAY
+        is_delayed = decision.verb in (Verb.REMOVE, Verb.RELEASE) and not has_waited
+        remaining = since + delay - now
+        if not is_delayed or remaining <= TIMER_SLACK:
+            return 0.0
+        self.unwanted[decision.key] = since
+        return remaining

@@ -1,1 +1,0 @@
-"""Stores and rebuilds the inventory of a parent."""

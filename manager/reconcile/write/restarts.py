@@ -1,0 +1,179 @@
+"""Restarts the workloads that use a target with `policy.restart`, after all writes of a plan. No watch shows their health."""
+
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from itertools import islice
+
+from copyhold.apis.intent import Identity
+from copyhold.apis.meta import RESTART_MANAGER, Key, Manifest
+from copyhold.apis.problems import Forbidden, Gone, Invalid, Problem, Unavailable
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.values import value_class
+from copyhold.manager.common.pacing import gathered
+from copyhold.manager.common.source_budget import READING, SourceBudget
+from copyhold.manager.kube.interfaces import Actor, Resource
+from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.state.outcome import Outcome
+from copyhold.manager.reconcile.state.parent_state import ParentState
+from copyhold.manager.reconcile.write.health import POLL_PERIOD
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.memory import MIB
+from copyhold.policy.plan.decision import Decision, Verb
+from copyhold.policy.restart.progress import Restart, Stage, after_restart, before_apply, unfinished, with_restart
+from copyhold.policy.restart.workloads import KINDS, RESTARTER, SELECTOR, restart_patch, title, uses
+from copyhold.policy.rollout.progress import Phase
+
+WORKLOADS = {kind: Resource("apps", "v1", kind, f"{kind.lower()}s", namespaced=True) for kind in KINDS}
+
+MOST_BYTES = 8 * MIB
+"""The size of the labelled workloads of one namespace, about 1,000 of them. A team must not use up the controller's memory."""
+
+FIRST_POLL = 1.0
+"""The least seconds between two reads of the workloads. The delay grows with the time since the apply."""
+
+_NOT_INSTALLED = "upgrade the Helm chart, or apply deploy/manager/restarter.yaml"
+
+
+@value_class
+class _Unfinished:
+    """A target whose restart is not done. `applied` is its record without the report of the restart, and `reported` with it."""
+
+    applied: Record
+    reported: Record
+    waits: bool  # whether the health of the workloads counts for the target
+
+
+def with_pending_restart(decision: Decision, pending: Record | None) -> Record | None:
+    """The record to store before a write, or None if the stored one is enough. `pending` is that record without a restart."""
+    desired = decision.item.desired
+    if desired is None or not desired.policy.restart or decision.verb not in (Verb.CREATE, Verb.ADOPT, Verb.APPLY):
+        return pending
+    return before_apply(desired, pending or decision.item.record) or pending
+
+
+class Restarts:
+    """The restarts that follow one execution of a plan, or the checks that precede a wave."""
+
+    def __init__(self, ctx: ReconcileContext, state: ParentState) -> None:
+        self._ctx = ctx
+        self._state = state
+        self._by_namespace: dict[str, list[_Unfinished]] = {}
+
+    def add(self, outcome: Outcome, before: Record | None) -> None:
+        """Note in the record of a target whether its data has changed."""
+        desired, record = outcome.decision.item.desired, outcome.record
+        if desired is None or record is None or not (desired.policy.restart or record.restart):
+            return
+        live = outcome.live or outcome.decision.item.live
+        reported = with_restart(desired, before, record, live.version if live else "")
+        self._state.put(record.key, reported)
+        stage = Restart.of(reported).stage
+        if record.ok and record.reason is not Reason.TERMINATING and stage is not Stage.DONE:
+            # A team's later deployment must not make the parent unready.
+            has_passed = stage is not Stage.DUE and reported.ok and not self._is_in_wave(record)
+            self._add(replace(record, restart=reported.restart), reported, waits=desired.policy.wait and not has_passed)
+
+    def repeat(self, keys: Iterable[Key]) -> None:
+        """Make `run` read the healthy workloads of these targets again."""
+        for record in map(self._state.records.__getitem__, keys):
+            if record.restart and record.reason is Reason.SUCCEEDED and Restart.of(record).stage is Stage.AWAITED:
+                self._add(record, record, waits=True)
+
+    def _add(self, applied: Record, reported: Record, *, waits: bool) -> None:
+        self._by_namespace.setdefault(applied.key.namespace, []).append(_Unfinished(applied, reported, waits))
+
+    def _is_in_wave(self, record: Record) -> bool:
+        progress = self._state.rollout.progress if self._state.rollout else None
+        return progress is not None and progress.phase is not Phase.COMPLETE and record.unit in progress.position.current
+
+    async def run(self, result: Result) -> list[tuple[str, Problem]]:
+        """Patch and read the workloads, and add the next reads to `result`. Returns the problems with their units."""
+        failures: list[tuple[str, Problem]] = []
+        namespaces = iter(self._by_namespace.items())
+        while chunk := list(islice(namespaces, self._ctx.settings.width)):
+            for found in await gathered(self._restart(namespace, targets, result) for namespace, targets in chunk):
+                failures += found
+        return failures
+
+    async def _restart(self, namespace: str, targets: Sequence[_Unfinished], result: Result) -> list[tuple[str, Problem]]:
+        restarts = {each.applied.key: Restart.of(each.applied) for each in targets}
+        versions = {key: restart.version for key, restart in restarts.items() if restart.stage is Stage.DUE}
+        try:
+            workloads = await self._list(namespace)
+        except Problem as problem:
+            return [self._failed(target, _explained(problem, "its workloads cannot be listed")) for target in targets]
+
+        patched: list[tuple[Manifest, Problem | None]] = [await self._patch(each, versions) for each in workloads]
+        failures = []
+        for target in targets:
+            key = target.applied.key
+            using = [(workload, problem) for workload, problem in patched if uses(workload, key)]
+            if refused := next((problem for _, problem in using if problem and key in versions), None):
+                failures.append(self._failed(target, refused))
+                continue
+            record = after_restart(
+                target.applied,
+                [each for each, _ in using],
+                waits=target.waits,
+                is_in_wave=self._is_in_wave(target.applied),
+                others_wait=bool(self._state.rollout and self._state.rollout.progress.pending),
+            )
+            self._put(target, record)
+            if Restart.of(record).stage is Stage.AWAITED:
+                age = (self._ctx.clock.now() - parse_time(record.last_apply)).total_seconds()
+                result.requeue_after(record.part, min(max(age / 4, FIRST_POLL), POLL_PERIOD))
+        return failures
+
+    @property
+    def _actor(self) -> Actor:
+        parent = self._state.parent
+        return Actor(Identity(self._ctx.settings.namespace, RESTARTER), parent.uid, restricted=parent.is_local)
+
+    async def _list(self, namespace: str) -> list[Manifest]:
+        with SourceBudget(MOST_BYTES).step() as step:
+            token = READING.set(step)
+            try:
+                lists = [
+                    await self._ctx.cluster.list(WORKLOADS[kind], namespace, labels=SELECTOR, actor=self._actor) for kind in KINDS
+                ]
+            except Invalid as problem:
+                if not step.is_exceeded:
+                    raise
+                raise problem.reworded(f"those with the label exceed {MOST_BYTES // MIB} MiB: label fewer workloads") from None
+            finally:
+                READING.reset(token)
+        return [workload for listing in lists for workload in listing.items]
+
+    async def _patch(self, workload: Manifest, versions: dict[Key, str]) -> tuple[Manifest, Problem | None]:
+        """The workload after its patch, if it needs one. A refusal does not keep the other workloads from theirs."""
+        if (patch := restart_patch(workload, versions)) is None:
+            return workload, None
+        resource, metadata = WORKLOADS[workload["kind"]], workload["metadata"]
+        try:
+            return await self._ctx.cluster.merge_patch(
+                resource, metadata["namespace"], metadata["name"], patch, manager=RESTART_MANAGER, actor=self._actor
+            ), None
+        except Gone:  # it was deleted after the list
+            return workload | {"spec": {}}, None
+        except Problem as problem:
+            return workload, _explained(problem, f"{title(workload)} is not restarted")
+
+    def _failed(self, target: _Unfinished, problem: Problem) -> tuple[str, Problem]:
+        """Record a problem. A transient failure of a read keeps the health, or the wave would need another interval."""
+        if not isinstance(problem, Unavailable) or Restart.of(target.applied).stage is Stage.DUE:
+            self._put(target, unfinished(target.applied, str(problem), waits=target.waits))
+        return target.applied.part, problem
+
+    def _put(self, target: _Unfinished, record: Record) -> None:
+        if self._state.records.get(record.key) == target.reported:  # otherwise an urgent batch has applied the target since
+            self._state.put(record.key, record)
+
+
+def _explained(problem: Problem, what: str) -> Problem:
+    if isinstance(problem, Forbidden) and problem.reason is not Reason.REFUSED:
+        return problem.reworded(f"{what}, because ServiceAccount {RESTARTER} lacks its roles: {_NOT_INSTALLED}")
+    remedy = (
+        ": allow the patch, or restart the workload yourself and remove its label" if problem.reason is Reason.REFUSED else ""
+    )
+    return problem.reworded(f"{what}: {problem}{remedy}")

@@ -1,1 +1,0 @@
-"""Describes failures, and chooses their remedies."""

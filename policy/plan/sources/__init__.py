@@ -1,1 +1,0 @@
-"""The rules for the objects that a parent reads."""

@@ -1,1 +1,0 @@
-"""Decides when and how a rendered target is written."""

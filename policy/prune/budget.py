@@ -1,0 +1,227 @@
+"""The delete budget: how many of a parent's targets may be pruned within an hour without a user's confirmation."""
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import field, replace
+from datetime import datetime
+from functools import partial
+
+from copyhold.apis.advice import advised
+from copyhold.apis.kind import Parent
+from copyhold.apis.meta import CONFIRM_PRUNE, Key
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.apis.seen import RemovalDigest
+from copyhold.apis.values import value_class
+from copyhold.policy.kube.contents import has_data, is_stateless
+from copyhold.policy.plan.changes import is_harmless, is_withdrawn_by_team, with_record
+from copyhold.policy.plan.decision import Decision, Verb
+from copyhold.policy.plan.order import Plan, held_back, in_apply_order
+from copyhold.policy.plan.subjects import revokes_people
+from copyhold.policy.prune.confirmations import confirm, confirm_command, how_to_confirm, is_confirmed
+from copyhold.policy.prune.spec_groups import SpecGroups
+from copyhold.policy.record_index import RecordIndex, indexed
+from copyhold.policy.ssa.payload import digest_of
+from copyhold.policy.state.records import settle
+from copyhold.policy.wording.lists import some
+
+WINDOW = 3600.0  # seconds
+SHARE = 0.5
+FLOOR = 10
+"""Within `WINDOW`, a parent may prune this share of its targets, or this number if that is larger."""
+
+
+@value_class
+class Pruned:
+    """How many targets were pruned, and when (seconds since the epoch)."""
+
+    at: float
+    count: int  # without those that a change in their own namespace has withdrawn
+    data: int = 0  # all deletions of data
+
+
+@value_class
+class BudgetVerdict:
+    """Whether the removals are allowed, and the digest that confirms them."""
+
+    allowed: bool
+    digest: str = ""
+    message: str = ""
+
+
+@value_class
+class LimitedPlan:
+    """A plan within the budget. `records` are those of its blocked and confirmed removals, to store before any write."""
+
+    plan: Plan
+    message: str = ""  # why removals are blocked
+    records: Mapping[Key, Record] = field(default_factory=dict)
+
+
+def limit(
+    plan: Plan,
+    records: Mapping[Key, Record],
+    *,
+    recent: Sequence[Pruned],
+    confirmed: str,
+    expired: str,
+    now: float,
+    command: str = "",
+    is_deselected: Callable[[Record], bool] = lambda _record: False,
+) -> LimitedPlan:
+    """Block the removals of a plan if they exceed the budget. The other arguments are those of `budget`.
+
+    The bindings of people count only if their namespace `is_deselected`.
+    A confirmation is stored in its records. It therefore lasts until its last removal is done, even if that takes several
+    reconciles, and if the user confirms further removals meanwhile. Removing the annotation withdraws it.
+    """
+    has_confirmation = confirmed != expired and bool(confirmed)
+    recorded = {decision.key: decision.item.record for decision in plan.removals if decision.item.record is not None}
+    confirmed_keys = {key for key, record in recorded.items() if has_confirmation and _is_confirmed_by(record, confirmed)}
+    exempt = (
+        record for record in recorded.values() if is_harmless(record) or (revokes_people(record) and not is_deselected(record))
+    )
+    harmless = {record.key for record in exempt if not is_blocked(record)}
+    removals = [decision for decision in plan.removals if decision.key not in confirmed_keys and decision.key not in harmless]
+    plan = plan.having(_confirmed(decision) if decision.key in confirmed_keys else decision for decision in plan.decisions)
+
+    existing = {tally: count for tally, count in indexed(records).counts.items() if tally.exists}
+    total = sum(existing.values())
+    data = sum(count for tally, count in existing.items() if tally.generated or not is_stateless(tally.key))
+
+    def judge(planned: Sequence[Decision], allowed: Sequence[Decision]) -> BudgetVerdict:
+        """An allowed removal counts as done. It must not count twice: as a recent removal, and in the total."""
+        done = Pruned(now, sum(not is_withdrawn_by_team(each.item.record) for each in allowed), sum(map(deletes_data, allowed)))
+        check = partial(budget, confirmed=confirmed, now=now, expired=expired, command=command)
+        return check(planned, total=total - done.count, data=data - done.data, recent=(*recent, done))
+
+    allowed = [decision for decision in plan.removals if decision.key in confirmed_keys]
+    of_teams = [decision for decision in removals if is_withdrawn_by_team(decision.item.record)]
+    others = [decision for decision in removals if not is_withdrawn_by_team(decision.item.record)]
+    if of_teams and not judge(others, allowed).digest:  # the removals that teams have caused must not block the others
+        allowed += others
+        removals = of_teams
+    verdict = judge(removals, allowed)
+    if not verdict.digest:
+        return LimitedPlan(plan)
+    return _with_verdict(plan, removals, recorded, verdict)
+
+
+def _is_confirmed_by(record: Record, confirmed: str) -> bool:
+    return record.seen == RemovalDigest(confirmed) or is_confirmed(record, Reason.PRUNE_BLOCKED)
+
+
+def _confirmed(decision: Decision) -> Decision:
+    record = decision.item.record
+    return decision if record is None else with_record(decision, confirm(record, Reason.PRUNE_BLOCKED))
+
+
+def _with_verdict(
+    plan: Plan, removals: Sequence[Decision], recorded: Mapping[Key, Record], verdict: BudgetVerdict
+) -> LimitedPlan:
+    """Store the digest in the records of these removals, and block them unless they are confirmed."""
+    marked = {decision.key: _marked(recorded[decision.key], verdict) for decision in removals}
+    changed = [with_record(decision, marked[decision.key]) for decision in removals]
+    if not verdict.allowed:
+        changed = list(held_back(changed, verdict.message))
+        marked = {decision.key: settle(decision, plan.owner) or marked[decision.key] for decision in changed}
+    others = (decision for decision in plan.decisions if decision.key not in marked)
+    return LimitedPlan(replace(plan, decisions=in_apply_order((*others, *changed))), verdict.message, marked)
+
+
+def _marked(record: Record, verdict: BudgetVerdict) -> Record:
+    change = record.change and record.change._replace(confirmed="")
+    record = replace(record, seen=RemovalDigest(verdict.digest), change=change)
+    return confirm(record, Reason.PRUNE_BLOCKED) if verdict.allowed else record
+
+
+def budget(
+    removals: Sequence[Decision],
+    *,
+    total: int,
+    recent: Sequence[Pruned],
+    confirmed: str,
+    now: float,
+    expired: str = "",
+    data: int = 0,
+    command: str = "",
+) -> BudgetVerdict:
+    """Check the removals of one reconcile. Pruning more than half *and* more than ten targets in an hour needs confirmation.
+
+    The same limit applies to the deletions of data, of which the parent has `data` targets.
+    Once a removal is blocked, it needs confirmation whatever the numbers are later, and so do the removals planned with it.
+
+    `total` is the current number of targets, `recent` the earlier removals, and `confirmed` the value of the annotation
+    `copyhold.dev/confirm-prune`, which confirms exactly these removals. `expired` is its value at the last time when nothing was
+    left to remove. The digest depends on it, because released objects keep their UIDs and may be adopted and released again.
+    """
+    recent = [entry for entry in recent if now - entry.at < WINDOW]
+    of_all = _excess(len(removals), total, sum(entry.count for entry in recent), "targets would be removed")
+    deletions = sum(map(deletes_data, removals))
+    of_data = _excess(deletions, data, sum(entry.data for entry in recent), "targets that may contain data would be deleted")
+    if not (of_all or of_data) and not any(is_blocked(removal.item.record) for removal in removals):
+        return BudgetVerdict(True)
+
+    digest = digest_of([*sorted(_identity(decision) for decision in removals), *([expired] if expired else [])])
+    if confirmed == digest:
+        return BudgetVerdict(True, digest)
+
+    why = of_all or of_data
+    if not why:
+        why = f"{len(removals)} of {total} targets would be removed, including removals that the delete budget blocked earlier"
+    if deletions:
+        why += f"; the data is in {some(sorted(str(removal.key) for removal in filter(deletes_data, removals)))}"
+    remedy = f"to confirm exactly these removals, {how_to_confirm(command)}{digest}"
+    return BudgetVerdict(False, digest, advised(why, remedy))
+
+
+def _excess(planned: int, total: int, removed: int, what: str) -> str:
+    """The description of an exceeded budget, or ""."""
+    if not planned or removed + planned <= max(FLOOR, SHARE * (total + removed)):
+        return ""
+    return f"{planned} of {total} {what} ({removed} were within the last hour), more than the budget of {FLOOR} and {SHARE:.0%}"
+
+
+def uses_budget(record: Record | None) -> bool:
+    """Whether a completed removal leaves less of the budget for later ones."""
+    return not is_harmless(record) and not (record is not None and revokes_people(record))
+
+
+def deletes_data(decision: Decision) -> bool:
+    """Whether a decision deletes a target that may contain data."""
+    return decision.verb == Verb.REMOVE and has_data(decision.item.record)
+
+
+def interrupted_removals(parent: Parent, records: RecordIndex) -> dict[Key, Record]:
+    """The records of the confirmed removals that remain after an interruption. They must not ask for the confirmation again."""
+    digest = parent.annotations.get(CONFIRM_PRUNE)
+    message = "the removal is confirmed, but a change of the parent has interrupted it"
+    confirmed = (record for record in records.with_reason(Reason.PRUNE_BLOCKED) if record.seen == digest)
+    return {record.key: replace(record, message=message) for record in confirmed}
+
+
+def is_blocked(record: Record | None) -> bool:
+    """Whether the delete budget has blocked the removal of this target."""
+    return record is not None and record.reason == Reason.PRUNE_BLOCKED
+
+
+def _identity(removal: Decision) -> tuple[str, ...]:
+    """The identity of a removal. It includes the UID, so that a recreated object needs a new confirmation."""
+    return (*removal.key, removal.item.live.uid if removal.item.live else "")
+
+
+def within_budget(
+    plan: Plan,
+    parent: Parent,
+    records: Mapping[Key, Record],
+    recent: Sequence[Pruned],
+    now: datetime,
+    has_left: Callable[[Record], bool],
+) -> LimitedPlan:
+    """`limit` with the confirmation of this parent, if its kind has a budget."""
+    if not parent.kind.prune_budget or not plan.removals:
+        return LimitedPlan(plan)
+    confirmed = parent.annotations.get(CONFIRM_PRUNE, "")
+    expired = parent.status.get("expiredConfirmation", "")
+    check = partial(limit, recent=recent, confirmed=confirmed, expired=expired, command=confirm_command(parent))
+    is_deselected = partial(SpecGroups(parent).is_deselected, has_left=has_left)
+    return check(plan, records, now=now.timestamp(), is_deselected=is_deselected)

@@ -1,1 +1,0 @@
-"""Decides whether the removal of a target may happen now. `gates.py` has the table of the gates."""

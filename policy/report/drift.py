@@ -1,0 +1,81 @@
+"""What a cordoned parent would change, from the decisions that it does not execute."""
+
+from collections.abc import Iterable, Mapping, Sequence
+from datetime import datetime
+from enum import StrEnum
+
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.values import value_class
+from copyhold.policy.plan.decision import Decision, Verb
+from copyhold.policy.wording.lists import counted, some
+
+_NAMED = 10
+
+
+class Difference(StrEnum):
+    """How a target differs from the spec. The values are those of a metric's label."""
+
+    MISSING = "missing"
+    DIFFERENT = "different"
+    UNWANTED = "unwanted"
+    UNMANAGED = "unmanaged"  # the parent would take the object over, or adopt it
+    CONFLICT = "conflict"
+
+
+_WORDS = {
+    Difference.MISSING: "missing",
+    Difference.DIFFERENT: "different",
+    Difference.UNWANTED: "to prune",
+    Difference.UNMANAGED: "to take over or adopt",
+    Difference.CONFLICT: "in conflict",
+}
+
+
+def difference_of(decision: Decision) -> Difference | None:
+    """None if the parent would leave a rendered target as it is."""
+    if decision.verb == Verb.CREATE:
+        return Difference.MISSING
+    if decision.reason == Reason.TAKE_OVER or (decision.verb == Verb.ADOPT and not decision.metadata_only):
+        return Difference.UNMANAGED
+    if decision.verb == Verb.CONFLICT and decision.reason != Reason.FIELD_TAKEN:
+        return Difference.CONFLICT
+    return Difference.DIFFERENT if decision.verb in (Verb.APPLY, Verb.CONFLICT) else None
+
+
+@value_class
+class Drift:
+    """The result of one comparison. `unknown` says why it is incomplete, and `counts` then has no zero."""
+
+    generation: int
+    at: datetime
+    counts: Mapping[Difference, int]
+    listing: str
+    unknown: str
+
+    @classmethod
+    def of(cls, generation: int, at: datetime, found: Mapping[Key, Difference], problems: Sequence[Problem]) -> Drift:
+        """It keeps only the first names, because a parent may have 100,000 targets."""
+        keys = {each: sorted(key for key, difference in found.items() if difference is each) for each in Difference}
+        parts = (f"{counted(len(same), 'target')} {_WORDS[each]} ({_names(same)})" for each, same in keys.items() if same)
+        unknown = f"not all targets could be compared: {problems[0]}" if problems else ""
+        counts = {each: len(same) for each, same in keys.items() if same or not problems}
+        return cls(generation, at, counts, ", ".join(parts), unknown)
+
+    def is_due(self, generation: int, now: datetime, resync: float) -> bool:
+        """Whether a comparison is due without a request. A change of a source or a target causes none."""
+        return generation != self.generation or 0 < resync <= (now - self.at).total_seconds()
+
+    @property
+    def condition(self) -> tuple[str, Reason, str]:
+        """The status, the reason and the message of the condition `Drifted`."""
+        if self.listing:
+            return "True", Reason.DRIFTED, "; ".join(filter(None, (self.listing, self.unknown)))
+        if self.unknown:
+            return "Unknown", Reason.UNRESOLVED, self.unknown
+        return "False", Reason.UNCHANGED, "no target differed at the last comparison"
+
+
+def _names(keys: Iterable[Key]) -> str:
+    return some([str(key) for key in keys], _NAMED)

@@ -1,0 +1,154 @@
+"""Converts records to the items of `status.processedItems`, and back."""
+
+from collections.abc import Iterable
+from sys import intern
+
+from copyhold.apis.intent import Pace
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.reasons import CHECKS, Reason
+from copyhold.apis.record import Record
+from copyhold.apis.seen import parse_seen
+from copyhold.policy.state.values import (
+    cut,
+    decode_change,
+    encode_change,
+    message_limit,
+    non_empty,
+    parse_reason,
+    shared_policy,
+    unreadable,
+    with_until,
+)
+
+
+def status_items(records: Iterable[Record]) -> list[Manifest]:
+    """The items of `status.processedItems`, sorted by key. Empty values are left out, and long messages are truncated."""
+    ordered = sorted(records, key=lambda record: record.key)
+    limit = message_limit(ordered)
+    return [_item(record, limit) for record in ordered]
+
+
+def records_of(items: Iterable[Manifest]) -> dict[Key, Record]:
+    """Parse the output of `status_items`. Raises Blocked (Unresolved) for an invalid item."""
+    try:
+        return {record.key: record for record in map(_record_of, items)}
+    except (KeyError, TypeError, ValueError, AttributeError) as error:
+        raise unreadable(f"status.processedItems has an item that cannot be read ({type(error).__name__})") from error
+
+
+def _item(record: Record, limit: int) -> Manifest:
+    ref = record.ref
+    policy = record.policy
+    item = non_empty(
+        group=ref.group,
+        version=ref.version,
+        kind=ref.kind,
+        namespace=ref.namespace,
+        name=ref.name,
+        tenant=record.tenant,
+        uid=record.uid,
+        resource=record.resource,
+        unit=record.unit,
+        resourceGroup=record.group_id,
+        item=record.item,
+        itemDigest=record.item_digest,
+        sharers=record.sharers,
+        restart=record.restart,
+        exclusive=record.exclusive,
+        scope=record.scope,
+        basis=record.basis,
+        generated=record.generated,
+        original=record.original,
+        templated=record.templated,
+        selected=record.selected,
+        delayed=record.delayed,
+        note=record.note,
+        people=record.people,
+        payload=record.payload,
+        baseline=record.baseline,
+        fields=record.fields,
+        seen=str(record.seen),
+    )
+    item["status"] = {"type": "Ready", "status": ready_status(record), "reason": str(record.reason)} | non_empty(
+        check=CHECKS.get(record.reason, ""),
+        message=cut(record.message, limit),
+        created=record.created,
+        clusterScoped=record.cluster_scoped,
+        lastApply=record.last_apply,
+        pending=record.pending,
+        gone=record.gone,
+        account=record.account,
+    )
+    item["status"]["policy"] = {
+        "creation": str(policy.creation),
+        "protect": policy.protect,
+        "force": policy.force,
+        "deletion": str(policy.deletion),
+    } | ({"rollout": str(policy.rollout)} if policy.rollout is Pace.IMMEDIATE else {})
+    if policy.confirm_deletion:
+        item["status"]["policy"]["confirmDeletion"] = True
+    if policy.disposable:
+        item["status"]["policy"]["disposable"] = True
+    if policy.until:
+        item["status"]["policy"]["until"] = policy.until
+    return item | {"change": encode_change(record.change)} if record.change else item
+
+
+def _record_of(item: Manifest) -> Record:
+    status = item["status"]
+    text = item.get
+    policy = status["policy"]
+    immediate = policy.get("rollout") == Pace.IMMEDIATE
+    choices = immediate, policy.get("confirmDeletion", False), policy.get("disposable", False)
+    record = Record(
+        ref=Ref(*map(intern, (text("group", ""), text("version", ""), item["kind"], text("namespace", ""), item["name"]))),
+        resource=intern(text("resource", "")),
+        cluster_scoped=status.get("clusterScoped", False),
+        unit=intern(text("unit", "")),
+        tenant=intern(text("tenant", "")),
+        policy=shared_policy(policy["creation"], policy["protect"], policy["force"], policy["deletion"], *choices),
+        account=intern(status.get("account", "")),
+        uid=text("uid", ""),
+        created=status.get("created", False),
+        pending=status.get("pending", False),
+        payload=text("payload", ""),
+        item_digest=text("itemDigest", ""),
+        sharers=text("sharers", ""),
+        restart=intern(text("restart", "")),
+        exclusive=intern(text("exclusive", "")),
+        scope=intern(text("scope", "")),
+        baseline=text("baseline", ""),
+        fields=text("fields", ""),
+        seen=parse_seen(text("seen", "")),
+        last_apply=intern(status.get("lastApply", "")),
+        ok=status["status"] == "True",
+        reason=_reason_of(status),
+        message=status.get("message", ""),
+        gone=status.get("gone", ""),
+        change=decode_change(item["change"]) if "change" in item else None,
+        group_id=intern(text("resourceGroup", "")),
+        item=text("item", ""),
+        basis=intern(text("basis", "")),
+        generated=text("generated", False),
+        original=text("original", False),
+        templated=text("templated", False),
+        selected=text("selected", False),
+        delayed=text("delayed", False),
+        note=intern(text("note", "")),
+        people=intern(text("people", "")),
+    )
+    return with_until(record, policy["until"]) if "until" in policy else record
+
+
+def _reason_of(status: Manifest) -> Reason:
+    reason = parse_reason(status["reason"])
+    if reason is not Reason.PRUNE_BLOCKED:
+        return reason
+    return next((each for each, check in CHECKS.items() if check == status.get("check")), reason)
+
+
+def ready_status(record: Record) -> str:
+    """The status of a target's Ready condition."""
+    if record.ok:
+        return "True"
+    return "Unknown" if record.reason in (Reason.WAITING, Reason.UNRESOLVED) else "False"

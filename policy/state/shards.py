@@ -1,0 +1,186 @@
+"""Encodes records as the compressed data of one TargetRecord, a shard, and decodes them."""
+
+from base64 import b64decode, b64encode
+from binascii import Error as Base64Error
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import field, fields
+from hashlib import sha256
+from itertools import chain, repeat
+from operator import attrgetter
+from sys import intern
+from typing import Any
+from zlib import compress, decompressobj
+from zlib import error as ZlibError  # noqa: N812 - the usual name style for an exception
+
+import orjson
+
+from copyhold.apis.intent import Pace, Policy
+from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.record import Record
+from copyhold.apis.seen import parse_seen
+from copyhold.apis.values import value_class
+from copyhold.policy.state.values import (
+    Records,
+    cut,
+    decode_change,
+    encode_change,
+    message_limit,
+    parse_reason,
+    shared_policy,
+    unreadable,
+    with_until,
+)
+
+INFLATED = 32 * 1_024 * 1_024  # the maximum size of a decompressed shard
+FORMAT = 1  # the version of the stored JSON
+LEVEL = 3  # the deflate level: as fast as 1, while 6 is much slower and saves only 5 %
+
+
+@value_class
+class Shard:
+    """One stored shard. `digest` covers the decompressed rows, so it does not depend on the version of zlib."""
+
+    name: str
+    number: int
+    count: int
+    digest: str
+    data: str = field(repr=False)
+
+
+TABLED = 12  # the leading columns, whose values repeat, are indexes into a table of strings
+
+_COLUMNS = (
+    *("ref.group", "ref.version", "ref.kind", "ref.namespace", "resource", "unit", "tenant", "account", "reason"),
+    *("policy.creation", "policy.deletion", "message"),
+    # The column of flags is inserted here.
+    *("ref.name", "uid", "payload", "fields", "seen", "last_apply", "gone"),
+)
+
+_SPARSE = {
+    "notes": "note",
+    "people": "people",
+    "baselines": "baseline",
+    "itemDigests": "item_digest",
+    "sharers": "sharers",
+    "exclusive": "exclusive",
+    "scopes": "scope",
+    "restarts": "restart",
+}
+"""The texts that only some records have, by their keys in a shard."""
+
+_DENSE = {"groups": "group_id", "items": "item", "bases": "basis"}
+"""The texts that either most records have or none, by their keys in a shard."""
+
+_FLAGS = {"cluster_scoped": 1, "created": 2, "pending": 4, "ok": 8}
+_FLAGS |= {"generated": 256, "original": 512, "templated": 1024, "selected": 2048, "delayed": 4096}
+"""The bits of `_flags` that are fields of a record. The others belong to its policy."""
+
+
+def _sparse(texts: Iterable[str]) -> list[tuple[int, str]]:
+    return [(at, text) for at, text in enumerate(texts) if text]
+
+
+def encode(name: str, number: int, records: Records) -> Shard:
+    """Encode records as a shard. The result does not depend on their order."""
+    ordered = [records[key] for key in sorted(records)]
+    limit = message_limit(ordered)
+    # The rows are stored by column, because similar values next to each other compress best.
+    columns = [list(map(attrgetter(name), ordered)) for name in _COLUMNS] if ordered else []
+    table: dict[str, int] = {}
+    if ordered:
+        columns[TABLED - 1] = [message and cut(message, limit) for message in columns[TABLED - 1]]
+        table = {text: at for at, text in enumerate(dict.fromkeys(chain.from_iterable(zip(*columns[:TABLED], strict=True))))}
+        columns[:TABLED] = [*(list(map(table.__getitem__, column)) for column in columns[:TABLED]), list(map(_flags, ordered))]
+    dense = {key: list(map(attrgetter(field), ordered)) for key, field in _DENSE.items()}
+    rare = {  # earlier releases ignore them
+        "changes": [(at, encode_change(record.change)) for at, record in enumerate(ordered) if record.change],
+        "ends": [(at, record.policy.until) for at, record in enumerate(ordered) if record.policy.until],
+        **{key: _sparse(map(attrgetter(field), ordered)) for key, field in _SPARSE.items()},
+        **{key: texts for key, texts in dense.items() if any(texts)},
+    }
+    raw = orjson.dumps(
+        {"format": FORMAT, "strings": list(table), "columns": columns} | {key: rare[key] for key in rare if rare[key]}
+    )
+    return Shard(name, number, len(ordered), _digest(raw), b64encode(compress(raw, LEVEL)).decode())
+
+
+def decode(shard: Shard) -> dict[Key, Record]:
+    """The records of a shard. Raises Blocked (Unresolved) if its digest, count or format is wrong."""
+    try:
+        inflate = decompressobj()
+        raw = inflate.decompress(b64decode(shard.data, validate=True), INFLATED)
+    except (Base64Error, ZlibError, ValueError) as error:
+        raise unreadable(f"TargetRecord {shard.name} is damaged: its data cannot be decompressed") from error
+    if not inflate.eof or _digest(raw) != shard.digest:
+        raise unreadable(f"TargetRecord {shard.name} is damaged: its data does not match its digest")
+    try:
+        body = orjson.loads(raw)
+        if body["format"] != FORMAT:
+            raise unreadable(f"TargetRecord {shard.name} has format {body['format']!r}, which another version of Copyhold wrote")
+        records = _records(body) if body["columns"] else []
+        for at, until in body.get("ends", ()):
+            records[at] = with_until(records[at], until)
+    except (KeyError, TypeError, ValueError, IndexError, AttributeError) as error:
+        raise unreadable(f"TargetRecord {shard.name} has rows that cannot be read ({type(error).__name__})") from error
+    if len(records) != shard.count:
+        raise unreadable(f"TargetRecord {shard.name} is damaged: it should have {shard.count} targets, but has {len(records)}")
+    return {record.ref.key: record for record in records}
+
+
+def _flags(record: Record) -> int:
+    policy = record.policy
+    return (
+        record.cluster_scoped
+        | record.created << 1
+        | record.pending << 2
+        | record.ok << 3
+        | policy.protect << 4
+        | policy.force << 5
+        | (policy.rollout is Pace.IMMEDIATE) << 6
+        | policy.confirm_deletion << 7
+        | record.generated << 8
+        | record.original << 9
+        | record.templated << 10
+        | record.selected << 11
+        | record.delayed << 12
+        | policy.disposable << 13
+    )
+
+
+def _policy(creation: str, deletion: str, flags: int) -> Policy:
+    choices = bool(flags & 64), bool(flags & 128), bool(flags & 8192)
+    return shared_policy(creation, bool(flags & 16), bool(flags & 32), deletion, *choices)
+
+
+def _records(body: Manifest) -> list[Record]:
+    """Build the records column by column, which is faster than row by row."""
+    stored, strings = body["columns"], body["strings"]
+    flags = stored[TABLED]
+    tabled = [list(map(strings.__getitem__, indexes)) for indexes in stored[:TABLED]]
+    column: dict[str, list[Any]] = dict(zip(_COLUMNS, [*tabled, *stored[TABLED + 1 :]], strict=True))
+    column |= {name: body[key] for key, name in _DENSE.items() if body.get(key)}
+    if any(len(values) != len(flags) for values in column.values()):
+        raise ValueError("the columns differ in length")
+
+    for name in column.keys() & {"ref.name", "last_apply", "group_id", "basis"}:
+        column[name] = list(map(intern, column[name]))
+    column["ref"] = list(map(Ref, *(column[f"ref.{each.name}"] for each in fields(Ref)), strict=True))
+    column["policy"] = list(map(_policy, column["policy.creation"], column["policy.deletion"], flags, strict=True))
+    column["seen"] = [seen and parse_seen(seen) for seen in column["seen"]]
+    column["reason"] = list(map(parse_reason, column["reason"]))
+    column |= {name: [value & bit != 0 for value in flags] for name, bit in _FLAGS.items()}
+    if changes := body.get("changes"):
+        column["change"] = _filled(changes, decode_change, [None] * len(flags))
+    column |= {name: _filled(body[key], intern, [""] * len(flags)) for key, name in _SPARSE.items() if key in body}
+    return list(map(Record, *(column.get(each.name, repeat(each.default)) for each in fields(Record)), strict=False))
+
+
+def _filled(sparse: Iterable[tuple[int, Any]], parse: Callable[[Any], Any], defaults: Sequence[Any]) -> list[Any]:
+    values = list(defaults)
+    for at, value in sparse:
+        values[at] = parse(value)
+    return values
+
+
+def _digest(raw: bytes) -> str:
+    return sha256(raw).hexdigest()[:32]

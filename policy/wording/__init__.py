@@ -1,0 +1,1 @@
+"""Formats lists and causes, for the messages of all stages."""

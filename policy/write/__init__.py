@@ -1,0 +1,1 @@
+"""The stage "write": builds an apply, and decides what follows its rejection."""
