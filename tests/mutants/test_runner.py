@@ -11,7 +11,7 @@ from tests.mutants.scope import ROOT, SCOPE, TESTS, Function, definitions
 from tests.mutants.verdict import catches
 from tests.mutants.worker import Result
 
-FUNCTION = Function("policy.removal.budget", "is_blocked", "def is_blocked(record):\n  if record:\n    return 1\n  return 2")
+FUNCTION = Function("policy.prune.budget", "is_blocked", "def is_blocked(record):\n  if record:\n    return 1\n  return 2")
 
 
 @pytest.mark.parametrize("module", SCOPE)
