@@ -21,7 +21,7 @@ REVIEW = "review"
 """The RBAC verb on a ResourcePermitTemplate that allows any transition of its permits."""
 
 TRANSITION = f"{GROUP}/transition"
-"""The annotation that requests a transition, for users who may not write the status (`policy.permits.phases.annotation`)."""
+"""The annotation that requests a transition, for users who may not write the status (`policy.permits.lifecycle.annotation`)."""
 
 LIST_TEMPLATES = f"{GROUP}/list-templates"
 """With this annotation, the dry run of a create returns the templates of the namespace in `spec.params.templates`."""

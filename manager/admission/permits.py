@@ -33,7 +33,7 @@ from copyhold.apis.copyhold.permitstatus import ActorType, Phase
 from copyhold.apis.kind import Kind
 from copyhold.apis.meta import FINALIZER, GROUP, PARENT_EXTRA
 from copyhold.manager.admission.policies import MAY_DELETE_RECORDS, NOT_SYSTEM, AdmissionPolicy, ResourceRule, Validation
-from copyhold.policy.permits.phases.schedule import UNDECIDED
+from copyhold.policy.permits.status.fields import UNDECIDED
 
 PLURAL = "resourcepermits"
 

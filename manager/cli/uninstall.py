@@ -201,7 +201,7 @@ class _Uninstall:
         """Warn once about each active permit, and ask for confirmation."""
         from copyhold.manager.client.install.permits import grants
         from copyhold.manager.client.install.uninstall import every
-        from copyhold.policy.permits.phases.extension import data_keys
+        from copyhold.policy.permits.request.extension import data_keys
         from copyhold.policy.wording.lists import some
 
         for permit in (

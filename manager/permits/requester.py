@@ -1,4 +1,4 @@
-"""Checks that a user may request or approve a permit, without the bindings that do not count (`approval.requester`).
+"""Checks that a user may request or approve a permit, without the bindings that do not count (`request.requester`).
 
 Everything is read live, with the controller's permissions. Each function raises the errors of the API server.
 """
@@ -11,8 +11,8 @@ from copyhold.apis.meta import OFFER, Manifest, text_at
 from copyhold.manager.kube.interfaces import Cluster
 from copyhold.manager.kube.permissions import review_status
 from copyhold.manager.kube.resources import RBAC_RESOURCES
-from copyhold.policy.permits.approval.requester import REQUEST, Permission, Standing, binders_of, bindings_of, refusal
 from copyhold.policy.permits.permissions.roles import Binding
+from copyhold.policy.permits.request.requester import REQUEST, Permission, Standing, binders_of, bindings_of, refusal
 
 
 async def request_refusal(cluster: Cluster, permit: Manifest) -> str:

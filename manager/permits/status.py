@@ -9,11 +9,12 @@ from copyhold.apis.meta import Manifest
 from copyhold.apis.reasons import Reason
 from copyhold.policy.kube.conditions import ready_of
 from copyhold.policy.kube.timestamps import parse_time, span
-from copyhold.policy.permits.approval.actors import same
 from copyhold.policy.permits.approval.approvals import required_approvals
-from copyhold.policy.permits.phases.schedule import UNDECIDED, deadline, holds, rules_of
-from copyhold.policy.permits.phases.snapshot import Snapshot
-from copyhold.policy.permits.reasons import NOT_APPROVABLE
+from copyhold.policy.permits.status.actors import same
+from copyhold.policy.permits.status.fields import UNDECIDED, holds, rules_of
+from copyhold.policy.permits.status.reasons import NOT_APPROVABLE
+from copyhold.policy.permits.status.schedule import deadline
+from copyhold.policy.permits.status.snapshot import Snapshot
 
 
 def status_of(permit: Manifest) -> Manifest:

@@ -17,7 +17,7 @@ from copyhold.policy.defaults import IMPERSONATION
 from copyhold.policy.findings.finding import Finding, Places, Urgency, kubectl
 from copyhold.policy.findings.lost_templates import Loss, lost_template_notes
 from copyhold.policy.kube.contents import has_data
-from copyhold.policy.permits.phases.schedule import is_finished
+from copyhold.policy.permits.status.fields import is_finished
 from copyhold.policy.permits.templates.durations import longest_duration
 from copyhold.policy.platforms import Preset
 from copyhold.policy.prune.reserved import Reservations

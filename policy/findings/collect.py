@@ -11,7 +11,7 @@ from copyhold.policy.findings.parents import parent_findings
 from copyhold.policy.findings.permits import Remains, excess_findings, permit_findings
 from copyhold.policy.findings.upgrade import offer_findings
 from copyhold.policy.kube.conditions import ready_of
-from copyhold.policy.permits.templates.template_warnings import WARNINGS
+from copyhold.policy.permits.templates.warnings import WARNINGS
 
 KINDS = tuple(kind for kind in kinds(EVERY) if kind.status)
 """The kinds that can have findings: parents, permits, templates and Tenants."""

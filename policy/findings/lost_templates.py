@@ -9,7 +9,7 @@ from copyhold.apis.copyhold.resourcepermit import TemplateKind
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import OFFER, Manifest, text_at
 from copyhold.policy.account import AUTHENTICATED, groups_of
-from copyhold.policy.permits.approval.requester import APPROVE, REQUEST, Permission, Standing, binders_of, bindings_of
+from copyhold.policy.permits.request.requester import APPROVE, REQUEST, Permission, Standing, binders_of, bindings_of
 from copyhold.policy.wording.lists import some
 
 _ROLES = {REQUEST: "copyhold-permit-requester", APPROVE: "copyhold-permit-reviewer"}

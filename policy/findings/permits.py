@@ -15,8 +15,9 @@ from copyhold.policy.kube.conditions import ready_of
 from copyhold.policy.kube.timestamps import parse_time
 from copyhold.policy.permits.audit.excess import REMAINS, WIDENED, current_excess, existing_objects
 from copyhold.policy.permits.exceptions.recognition import overrides_of
-from copyhold.policy.permits.phases.schedule import ENDED, GIVING, UNDECIDED, active_of, ending
-from copyhold.policy.permits.reasons import REQUEST_AGAIN, TransitionReason
+from copyhold.policy.permits.status.fields import ENDED, GIVING, UNDECIDED, active_of
+from copyhold.policy.permits.status.reasons import REQUEST_AGAIN, TransitionReason
+from copyhold.policy.permits.status.schedule import ending
 
 REMAINS_URGENT = timedelta(days=1)
 """After this time, remaining objects are only a note. They may be meant to stay, and nothing else would end the finding."""

@@ -29,7 +29,7 @@ from copyhold.manager.permits.controller.context import PermitObserver
 from copyhold.manager.render.helm.charts import Charts
 from copyhold.manager.transport.client import Client
 from copyhold.policy.kube.velero import EXCLUDE_LABEL
-from copyhold.policy.permits.revocation.fail_safe import without_timer_references
+from copyhold.policy.permits.activation.fail_safe import without_timer_references
 from copyhold.policy.settings import ControllerSettings
 from copyhold.policy.state.shards import Shard, decode
 from tests.compatibility.record_data import NAMESPACE

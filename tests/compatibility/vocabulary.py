@@ -21,7 +21,11 @@ REASONS = {
     "common": ("apis/reasons.py",),
     "parent": ("manager/reconcile/report/status.py", "policy/rollout/progress.py"),
     "plan": ("policy/plan/decision.py", "manager/client/inspect/plan_report.py"),
-    "permit": ("policy/permits/reasons.py", "manager/permits/controller/activate.py", "manager/permits/controller/prepare.py"),
+    "permit": (
+        "policy/permits/status/reasons.py",
+        "manager/permits/controller/activate.py",
+        "manager/permits/controller/prepare.py",
+    ),
     "permit-status": ("apis/copyhold/permitstatus.py",),
     "v1-instance": ("policy/stakater/v1status.py", "policy/stakater/frozen.py", "manager/stakater/v1/report.py"),
     "v2-instance": ("policy/stakater/v2status.py", "apis/stakater/v2status.py"),

@@ -19,7 +19,7 @@ from copyhold.manager.permits.controller.template_status import template_status
 from copyhold.manager.reconcile.report.status import StatusInput, report
 from copyhold.policy import cel
 from copyhold.policy.cel import types
-from copyhold.policy.permits.phases.conditions import enter_phase
+from copyhold.policy.permits.status.conditions import enter_phase
 from copyhold.policy.stakater import v2status, v2template
 from tests.support import debian
 from tests.support.helm import CHART

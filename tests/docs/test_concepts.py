@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from copyhold.apis.copyhold.permitstatus import Phase
-from copyhold.policy.permits.phases import lifecycle
+from copyhold.policy.permits import lifecycle
 from copyhold.policy.rollout import progress
 from tests.docs.pages import DOCS, blocks, table
 

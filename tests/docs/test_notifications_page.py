@@ -9,11 +9,11 @@ import yaml
 
 from copyhold.manager.permits.controller.events import line
 from copyhold.manager.permits.notifications.receiver import FIELDS, parse_receiver
+from copyhold.policy.permits.audit.summary import summarize
 from copyhold.policy.permits.notifications.delivery import DeliveryResult
 from copyhold.policy.permits.notifications.formats import CHATS
 from copyhold.policy.permits.notifications.notification import Event, Notification
 from copyhold.policy.permits.notifications.subscription import KEYS
-from copyhold.policy.permits.notifications.summary import summarize
 from tests.docs.pages import DOCS, table
 from tests.manager.permits.lifecycle import Life
 from tests.support.receiver import receiver_secret

@@ -12,9 +12,9 @@ from copyhold.apis.copyhold.permittemplate import Approvals, Approver, PermitTem
 from copyhold.apis.meta import Manifest
 from copyhold.manager.cli.permit.main import permit
 from copyhold.manager.permits.validation.template import judge, warnings
-from copyhold.policy.permits import reasons as why
 from copyhold.policy.permits.approval.approvals import check_conditions
 from copyhold.policy.permits.permissions.grants import LISTS, TEXTS
+from copyhold.policy.permits.status import reasons as why
 from tests.docs.pages import DOCS, table
 from tests.support.rendering import Shared
 

@@ -3,7 +3,7 @@
 from copyhold.apis.copyhold.resourcepermit import KIND
 from copyhold.apis.meta import FAIL_SAFE_PREFIX
 from copyhold.policy.kube.timestamps import parse_time
-from copyhold.policy.permits.revocation.fail_safe import finished_at
+from copyhold.policy.permits.activation.fail_safe import finished_at
 from tests.support.api import eventually, ref
 from tests.support.permit_requests import SERVING, granted, phases
 from tests.support.permits import GLOBAL, role_binding

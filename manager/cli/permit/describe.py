@@ -15,19 +15,19 @@ from copyhold.manager.client.permits.terms import approvers, automatic_and_start
 from copyhold.manager.common.yaml_writer import compact_yaml
 from copyhold.manager.permits.status import count_approvals, digest_of, obstacle, phase_of, place_of, status_of, time_left, who
 from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.permits.activation.fail_safe import timer_note, without_timers
 from copyhold.policy.permits.audit.ending import ending_of
 from copyhold.policy.permits.audit.excess import excess_of
-from copyhold.policy.permits.audit.period import period_of
+from copyhold.policy.permits.end.remains import titles
+from copyhold.policy.permits.end.sessions import session_warning
+from copyhold.policy.permits.end.untraceable import untraceable_note
 from copyhold.policy.permits.exceptions.preview import NEEDS_CONTROLLER, lost_values, needs_controller
 from copyhold.policy.permits.permissions.access import access_of, for_review, large_bindings, namespaces_of, plain_binding
 from copyhold.policy.permits.permissions.grants import amounts_to_all
 from copyhold.policy.permits.permissions.risks import risks_of
 from copyhold.policy.permits.permissions.roles import RoleKey
-from copyhold.policy.permits.phases.schedule import active_of, time_limit
-from copyhold.policy.permits.revocation.fail_safe import timer_note, without_timers
-from copyhold.policy.permits.revocation.remains import titles
-from copyhold.policy.permits.revocation.sessions import session_warning
-from copyhold.policy.permits.revocation.untraceable import untraceable_note
+from copyhold.policy.permits.status.fields import active_of, time_limit
+from copyhold.policy.permits.status.period import period_of
 
 
 class StyledLine(NamedTuple):

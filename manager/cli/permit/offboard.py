@@ -21,8 +21,7 @@ from copyhold.manager.client.permits.transition import request_transition
 from copyhold.manager.client.permits.watch import watch_until
 from copyhold.manager.permits.status import obstacle, phase_of, place_of, status_of
 from copyhold.policy.permits.audit.ending import ending_of
-from copyhold.policy.permits.phases.schedule import ENDED, active_of, holds
-from copyhold.policy.permits.revocation.offboarding import (
+from copyhold.policy.permits.end.offboarding import (
     approved_before_start,
     binding_queries,
     in_ending_order,
@@ -31,9 +30,10 @@ from copyhold.policy.permits.revocation.offboarding import (
     outlives,
     permits_of,
 )
-from copyhold.policy.permits.revocation.outcome import is_open
-from copyhold.policy.permits.revocation.remains import Query
-from copyhold.policy.permits.revocation.sessions import session_warning
+from copyhold.policy.permits.end.outcome import is_open
+from copyhold.policy.permits.end.remains import Query
+from copyhold.policy.permits.end.sessions import session_warning
+from copyhold.policy.permits.status.fields import ENDED, active_of, holds
 from copyhold.policy.wording.lists import counted, some
 
 ROUNDS = 5

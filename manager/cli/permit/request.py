@@ -132,7 +132,7 @@ def extend(
       copyhold permit extend pod-reader-x7k2p -n shop --duration 1h
     """
     from copyhold.manager.client.permits import client
-    from copyhold.policy.permits.phases.extension import data_keys
+    from copyhold.policy.permits.request.extension import data_keys
 
     _check_usage(dry_run=dry_run, output=output, wait=wait)
 

@@ -70,7 +70,7 @@ def approve(
     from copyhold.manager.client.permits import client
     from copyhold.manager.client.permits.transition import request_transition
     from copyhold.manager.permits.status import approval_objection, count_approvals, digest_of, phase_of, status_of
-    from copyhold.policy.permits.phases.schedule import rules_of
+    from copyhold.policy.permits.status.fields import rules_of
 
     changes = {"duration": duration, "keepFor": keep_for, "startTime": start}
 
@@ -188,7 +188,7 @@ def _transition(access: Access, name: str, phase: str, message: str | None, *, w
     from copyhold.manager.client.permits.overlap import warnings_about
     from copyhold.manager.client.permits.transition import request_transition
     from copyhold.manager.permits.status import phase_of, place_of, status_of, was_withdrawn
-    from copyhold.policy.permits.revocation.sessions import session_warning
+    from copyhold.policy.permits.end.sessions import session_warning
 
     async def work() -> int:
         async with access.connect() as connection:

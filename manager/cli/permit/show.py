@@ -64,7 +64,7 @@ def list_(
     from copyhold.manager.cli.permit.table import table
     from copyhold.manager.client.permits import client
     from copyhold.manager.permits.status import is_requester, obstacle, phase_of, place_of
-    from copyhold.policy.permits.approval.actors import actor_of
+    from copyhold.policy.permits.status.actors import actor_of
 
     async def work() -> int:
         async with access.connect() as connection:

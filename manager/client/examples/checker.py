@@ -20,7 +20,7 @@ from copyhold.manager.kube.dynamic import DynamicClient
 from copyhold.manager.permits.status import phase_of, status_of
 from copyhold.policy.account import AUTHENTICATED, groups_of
 from copyhold.policy.kube.conditions import ready_of
-from copyhold.policy.permits.audit.trail import end_entry
+from copyhold.policy.permits.status.trail import end_entry
 
 
 class ExampleChecker:

@@ -29,12 +29,12 @@ from copyhold.manager.permits.signing.keys import Keyring
 from copyhold.manager.reconcile.state.inventory import Inventory, without_inventory
 from copyhold.manager.reconcile.write.executor import execute_one
 from copyhold.manager.reconcile.write.options import ExecuteOptions
-from copyhold.policy.permits import reasons
-from copyhold.policy.permits.approval.actors import actor_of
-from copyhold.policy.permits.audit.trail import append
-from copyhold.policy.permits.phases import manager_steps
-from copyhold.policy.permits.phases.schedule import holds
-from copyhold.policy.permits.revocation.leftovers import decide_leftover
+from copyhold.policy.permits.end.leftovers import decide_leftover
+from copyhold.policy.permits.lifecycle import controller_steps
+from copyhold.policy.permits.status import reasons
+from copyhold.policy.permits.status.actors import actor_of
+from copyhold.policy.permits.status.fields import holds
+from copyhold.policy.permits.status.trail import append
 from copyhold.policy.plan.decide import decide
 from copyhold.policy.plan.decision import Decision, Item, Owner, Verb
 from copyhold.policy.plan.peers import Peer
@@ -178,6 +178,6 @@ async def _record_end(cluster: ApiCluster, permit: Parent, keyring: Keyring, now
         else:
             warn(f"{permit}: the last entry of its audit trail is not signed, because the signing keys were deleted")
         actor = actor_of(await cluster.user_info())
-        status, step = manager_steps.expire(status, reasons.expired_by(actor), now, MESSAGE, actor=actor)
+        status, step = controller_steps.expire(status, reasons.expired_by(actor), now, MESSAGE, actor=actor)
         status = append(status, permit.uid, step, now, keyring.sign if signed else None)
-    await (await Inventory.unread(cluster, permit)).write({}, manager_steps.retain(status, now))
+    await (await Inventory.unread(cluster, permit)).write({}, controller_steps.retain(status, now))

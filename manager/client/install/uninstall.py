@@ -40,8 +40,8 @@ from copyhold.manager.reconcile.state.leftovers import is_of_library
 from copyhold.manager.reconcile.state.recover import recover
 from copyhold.manager.stakater.cleanup import unhold
 from copyhold.manager.stakater.handover import hand_over
-from copyhold.policy.permits.phases.manager_steps import kept_after_deletion
-from copyhold.policy.permits.phases.schedule import is_finished
+from copyhold.policy.permits.lifecycle.controller_steps import kept_after_deletion
+from copyhold.policy.permits.status.fields import is_finished
 from copyhold.policy.plan.deletion import ORPHANING
 from copyhold.policy.rbac import generated
 from copyhold.policy.ssa.ownership import is_library

@@ -10,7 +10,7 @@ from copyhold.apis.problems import Forbidden, Problem
 from copyhold.manager.kube.interfaces import ClusterReader
 from copyhold.manager.permits.controller.records import list_records
 from copyhold.policy.findings.permits import Remains
-from copyhold.policy.permits.revocation.remains import Query, listed_objects, query_for
+from copyhold.policy.permits.end.remains import Query, listed_objects, query_for
 
 
 def reported_keys(subjects: Iterable[Parent]) -> set[Key]:

@@ -6,7 +6,7 @@ from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Forbidden, Gone, Invalid
 from copyhold.manager.kube.interfaces import ClusterReader
 from copyhold.manager.kube.published_settings import controller_namespace, read_binding, read_settings
-from copyhold.policy.permits.approval.iam import is_session, with_shared_uid
+from copyhold.policy.permits.status.iam import is_session, with_shared_uid
 from copyhold.policy.platforms import NO_PRESET, Preset
 from copyhold.policy.published_settings import combine
 

@@ -9,8 +9,8 @@ from copyhold.manager.client.permits import client
 from copyhold.manager.client.permits.session import Session
 from copyhold.manager.client.permits.watch import watch_until
 from copyhold.manager.permits.status import obstacle, phase_of
-from copyhold.policy.permits.permissions.overlap import overlap_warnings
-from copyhold.policy.permits.phases.schedule import GIVING
+from copyhold.policy.permits.request.overlap import overlap_warnings
+from copyhold.policy.permits.status.fields import GIVING
 
 RENDER_SECONDS = 3.0
 """How long a request waits for the grants of the new permit, which are needed to compare it with other templates."""

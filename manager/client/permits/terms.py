@@ -6,8 +6,8 @@ from typing import Any
 from copyhold.apis.meta import Manifest
 from copyhold.policy.permits.approval.approvals import required_approvals
 from copyhold.policy.permits.approval.terms import AUTOMATIC_START_DELAY
+from copyhold.policy.permits.templates.bound_roles import UNKNOWN_ROLE
 from copyhold.policy.permits.templates.durations import default_duration, longest_duration
-from copyhold.policy.permits.templates.template_roles import UNKNOWN_ROLE
 
 
 def terms(template: Manifest) -> Iterator[tuple[str, str]]:

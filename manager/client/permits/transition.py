@@ -15,8 +15,8 @@ from copyhold.manager.client.permits.session import Session
 from copyhold.manager.client.permits.trail import describe_transition
 from copyhold.manager.client.permits.watch import watch_until
 from copyhold.manager.permits.status import phase_of, place_of, status_of
-from copyhold.policy.permits.approval.actors import same
-from copyhold.policy.permits.reasons import TransitionReason
+from copyhold.policy.permits.status.actors import same
+from copyhold.policy.permits.status.reasons import TransitionReason
 
 TIMEOUT = 20.0
 """Seconds that the controller has to record a transition that was requested by annotation."""

@@ -14,8 +14,8 @@ from copyhold.manager.permits.snapshot.compare import key_of
 from copyhold.manager.permits.snapshot.layout import targets_of
 from copyhold.manager.permits.status import phase_of, status_of
 from copyhold.policy.overview.manifests import HIDDEN
-from copyhold.policy.permits.phases.schedule import UNDECIDED
-from copyhold.policy.permits.revocation.fail_safe import without_timers
+from copyhold.policy.permits.activation.fail_safe import without_timers
+from copyhold.policy.permits.status.fields import UNDECIDED
 from copyhold.policy.ssa.fields import at, steps
 from copyhold.policy.ssa.masking import is_secret, mask_targets
 

@@ -22,10 +22,10 @@ from copyhold.policy.kube.timestamps import format_time, span
 from copyhold.policy.overview.names import result_name, rollout_name
 from copyhold.policy.permits.audit.ending import ending_of, is_overdue
 from copyhold.policy.permits.audit.excess import excess_of
-from copyhold.policy.permits.audit.period import period_of
+from copyhold.policy.permits.end.untraceable import untraceable_note
 from copyhold.policy.permits.permissions.access import for_review, namespaces_of
-from copyhold.policy.permits.phases.schedule import time_limit
-from copyhold.policy.permits.revocation.untraceable import untraceable_note
+from copyhold.policy.permits.status.fields import time_limit
+from copyhold.policy.permits.status.period import period_of
 from copyhold.policy.wording.lists import counted, some
 
 _JOINERS = "\N{ZERO WIDTH JOINER}\N{ZERO WIDTH NON-JOINER}"  # Persian, Indic scripts and emoji need them

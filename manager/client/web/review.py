@@ -32,15 +32,15 @@ from copyhold.manager.permits.status import (
     was_withdrawn,
 )
 from copyhold.policy.kube.conditions import ready_of
+from copyhold.policy.permits.activation.fail_safe import timer_note, without_timers
 from copyhold.policy.permits.approval.terms import TOO_LONG
 from copyhold.policy.permits.audit.excess import current_excess
+from copyhold.policy.permits.end.sessions import session_warning
 from copyhold.policy.permits.exceptions.preview import NEEDS_CONTROLLER, lost_values, needs_controller
 from copyhold.policy.permits.permissions.access import access_of
-from copyhold.policy.permits.permissions.overlap import overlap_warnings
 from copyhold.policy.permits.permissions.roles import subject
-from copyhold.policy.permits.phases.schedule import ENDED, UNDECIDED
-from copyhold.policy.permits.revocation.fail_safe import timer_note, without_timers
-from copyhold.policy.permits.revocation.sessions import session_warning
+from copyhold.policy.permits.request.overlap import overlap_warnings
+from copyhold.policy.permits.status.fields import ENDED, UNDECIDED
 
 DRY_RUN_SECONDS = 300.0
 """How long the result of a dry run is cached for an unchanged permit. Each dry run adds a write to the audit log."""

@@ -11,7 +11,7 @@ from copyhold.apis.reasons import Reason
 from copyhold.manager.client.web.oidc import Token
 from copyhold.manager.client.web.viewer import Viewer
 from copyhold.manager.transport.endpoint import Endpoint
-from copyhold.policy.permits.approval.actors import actor_of
+from copyhold.policy.permits.status.actors import actor_of
 from copyhold.policy.sign_in import displaced
 
 

@@ -28,7 +28,7 @@ from copyhold.manager.kube.watch_view import Replace
 from copyhold.manager.transport.client import Client
 from copyhold.manager.transport.endpoint import Endpoint
 from copyhold.policy.account import Accounts
-from copyhold.policy.permits.approval.actors import actor_of
+from copyhold.policy.permits.status.actors import actor_of
 from copyhold.policy.wording.lists import some
 
 CACHE_SECONDS = 30.0

@@ -28,18 +28,18 @@ from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
 from copyhold.manager.reconcile.write.backoff import throttle_repairs
 from copyhold.manager.reconcile.write.step import ApplyHooks, Save, apply_plan, plan_targets
 from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.permits.activation.fail_safe import timers_of
 from copyhold.policy.permits.approval.approvals import recheck
 from copyhold.policy.permits.approval.terms import objection, start_objection
-from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.end.remains import continuing
 from copyhold.policy.permits.exceptions.preview import without_creates
 from copyhold.policy.permits.exceptions.recognition import overrides_of
-from copyhold.policy.permits.phases import manager_steps
-from copyhold.policy.permits.phases.conditions import READY_BY_PHASE, with_ready
-from copyhold.policy.permits.phases.snapshot import Snapshot
-from copyhold.policy.permits.phases.transition import Transition
-from copyhold.policy.permits.reasons import APPLY_FAILED, APPROVAL_INVALID, REQUESTER_NOT_PERMITTED, TransitionReason
-from copyhold.policy.permits.revocation.fail_safe import timers_of
-from copyhold.policy.permits.revocation.remains import continuing
+from copyhold.policy.permits.lifecycle import controller_steps
+from copyhold.policy.permits.status.conditions import READY_BY_PHASE, with_ready
+from copyhold.policy.permits.status.errors import Refused
+from copyhold.policy.permits.status.reasons import APPLY_FAILED, APPROVAL_INVALID, REQUESTER_NOT_PERMITTED, TransitionReason
+from copyhold.policy.permits.status.snapshot import Snapshot
+from copyhold.policy.permits.status.transition import Transition
 from copyhold.policy.plan.order import Plan
 
 TRANSIENT = frozenset(
@@ -73,18 +73,18 @@ async def examine(ctx: ReconcileContext, state: ParentState, permits: Permits, s
     present = await offered_spec(ctx, parent, permits)
     if isinstance(present, str):
         message = f"{present}, and then run `copyhold permit retry`"
-        return StepOutcome(*manager_steps.fail(status, str(Reason.TEMPLATE_RESOLUTION_FAILED), message, now))
+        return StepOutcome(*controller_steps.fail(status, str(Reason.TEMPLATE_RESOLUTION_FAILED), message, now))
     is_external = parent.object["spec"]["requester"]["seal"].get("external")
     if not is_external and (refusal := await request_refusal(ctx.cluster, parent.object)):
         message = f"{refusal}, and then run `copyhold permit retry`"
-        return StepOutcome(*manager_steps.fail(status, REQUESTER_NOT_PERMITTED, message, now))
+        return StepOutcome(*controller_steps.fail(status, REQUESTER_NOT_PERMITTED, message, now))
     try:
         recheck(parent.object)
         clear = await secrets.read(ctx.cluster, permits.namespace, parent.object)
     except Refused as refused:
-        return StepOutcome(*manager_steps.fail(status, APPROVAL_INVALID, refused.message, now))
+        return StepOutcome(*controller_steps.fail(status, APPROVAL_INVALID, refused.message, now))
     except Blocked as problem:
-        return StepOutcome(*manager_steps.fail(status, str(problem.reason), str(problem), now))
+        return StepOutcome(*controller_steps.fail(status, str(problem.reason), str(problem), now))
     found = await recheck_snapshot(ctx.cluster, ctx.scheduler.plan_context(parent), parent.object, clear, now)
     if outdated := objection(parent.object, present):
         outdated = f"the template was changed, and the approval is no longer valid: {outdated}"
@@ -112,18 +112,18 @@ async def offered_spec(ctx: ReconcileContext, parent: Parent, permits: Permits) 
 def _begin_unless_changed(status: Manifest, found: Prepared, outdated: str, now: datetime) -> StepOutcome:
     before = Snapshot.of(status)
     if found.failure:
-        return StepOutcome(*manager_steps.fail(status, APPLY_FAILED, found.failure, now))
+        return StepOutcome(*controller_steps.fail(status, APPLY_FAILED, found.failure, now))
     if found.snapshot.digest != before.digest:
         message = "the permissions that it grants differ from the approved ones: a role or a binding has changed"
-        return StepOutcome(*manager_steps.send_back(status, TransitionReason.GRANTS_CHANGED, message, found.snapshot, now))
+        return StepOutcome(*controller_steps.send_back(status, TransitionReason.GRANTS_CHANGED, message, found.snapshot, now))
     more = describe_growth(before.preview, found.snapshot.preview)
     if more:
-        return StepOutcome(*manager_steps.send_back(status, TransitionReason.PREVIEW_CHANGED, more, found.snapshot, now))
+        return StepOutcome(*controller_steps.send_back(status, TransitionReason.PREVIEW_CHANGED, more, found.snapshot, now))
     if outdated:
         return StepOutcome(
-            *manager_steps.send_back(status, TransitionReason.APPROVAL_RULES_CHANGED, outdated, found.snapshot, now)
+            *controller_steps.send_back(status, TransitionReason.APPROVAL_RULES_CHANGED, outdated, found.snapshot, now)
         )
-    return StepOutcome(*manager_steps.begin(status, now))
+    return StepOutcome(*controller_steps.begin(status, now))
 
 
 async def activate(ctx: ReconcileContext, state: ParentState, permits: Permits, write: Save) -> tuple[StepOutcome, Result]:
@@ -133,11 +133,11 @@ async def activate(ctx: ReconcileContext, state: ParentState, permits: Permits, 
     bad = [record for record in state.records.values() if not record.ok]
     lasting = [record for record in bad if record.reason not in TRANSIENT]
     if problem is not None or lasting:
-        return StepOutcome(*manager_steps.fail(status, APPLY_FAILED, str(problem or _describe_failures(lasting)), now)), result
+        return StepOutcome(*controller_steps.fail(status, APPLY_FAILED, str(problem or _describe_failures(lasting)), now)), result
     if bad:
         waiting = with_ready(status, now, "False", Reason.PROGRESSING, f"activation is in progress: {_describe_failures(bad)}")
         return StepOutcome(waiting, again=RETRY_DELAY), result
-    status, step = manager_steps.activate(status, now)
+    status, step = controller_steps.activate(status, now)
     return StepOutcome(with_ready(status, now, *_ready(note)), step), result
 
 
@@ -148,7 +148,7 @@ async def keep(ctx: ReconcileContext, state: ParentState, permits: Permits, writ
     bad = [record for record in state.records.values() if not record.ok]
     given_up = (Reason.SUPERSEDED, Reason.CONTESTED)  # a contested target that is not ok only waits for its next repair
     superseded = _describe_failures([record for record in state.records.values() if record.ok and record.reason in given_up])
-    step = manager_steps.supersede(status, superseded) if superseded else None
+    step = controller_steps.supersede(status, superseded) if superseded else None
     if problem is not None or bad:
         reason, message = (problem.reason, str(problem)) if problem is not None else (bad[0].reason, _describe_failures(bad))
         return StepOutcome(with_ready(status, now, "False", reason, message), step, again=30.0), result

@@ -22,7 +22,7 @@ from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.policy.kube.conditions import cut
 from copyhold.policy.kube.contents import is_binding
 from copyhold.policy.kube.timestamps import parse_time
-from copyhold.policy.permits.revocation.binding_timers import (
+from copyhold.policy.permits.activation.binding_timers import (
     ALTERED,
     completion_deadline,
     is_timer_of,
@@ -35,7 +35,7 @@ from copyhold.policy.permits.revocation.binding_timers import (
     untimed_note,
     with_owners,
 )
-from copyhold.policy.permits.revocation.fail_safe import ttl_for
+from copyhold.policy.permits.activation.fail_safe import ttl_for
 
 log = structlog.get_logger("copyhold")
 

@@ -13,10 +13,10 @@ from copyhold.manager.reconcile.context import ReconcileContext
 from copyhold.manager.reconcile.read.actors import actor_for
 from copyhold.manager.reconcile.read.sources import Source
 from copyhold.manager.reconcile.state.parent_state import ParentState
+from copyhold.policy.permits.activation.widening import widen
 from copyhold.policy.permits.permissions.roles import ROLES, Role, RoleKey, role_status
-from copyhold.policy.permits.permissions.widening import widen
-from copyhold.policy.permits.phases.schedule import ending, seconds_left
-from copyhold.policy.permits.phases.transition import StatusChange
+from copyhold.policy.permits.status.schedule import ending, seconds_left
+from copyhold.policy.permits.status.transition import StatusChange
 from copyhold.policy.plan.decision import Owner
 
 log = structlog.get_logger("copyhold")

@@ -12,8 +12,9 @@ from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.meta import GROUP, Manifest, Ref
 from copyhold.apis.reasons import Reason
 from copyhold.manager.telemetry.events import EventType, Notice
-from copyhold.policy.permits.notifications.summary import length_of, shorten, summarize
-from copyhold.policy.permits.reasons import TransitionReason
+from copyhold.policy.permits.audit.summary import length_of, summarize
+from copyhold.policy.permits.status.reasons import TransitionReason
+from copyhold.policy.permits.status.wording import shorten
 
 ACTOR_LABEL = f"event.{GROUP}/actor"
 ACTOR_KIND_LABEL = f"event.{GROUP}/actor-kind"

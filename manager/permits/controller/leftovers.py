@@ -33,10 +33,11 @@ from copyhold.manager.reconcile.write.executor import execute_one
 from copyhold.manager.reconcile.write.options import ExecuteOptions
 from copyhold.policy.account import account_of, resolve_account
 from copyhold.policy.kube.velero import is_restored_by_velero
+from copyhold.policy.permits.activation.succession import grants_access
+from copyhold.policy.permits.end.leftovers import awaits_entries, decide_leftover, has_ended, with_actual_end
 from copyhold.policy.permits.permissions.roles import BINDINGS, ROLES
-from copyhold.policy.permits.phases.schedule import is_finished, standby_delay
-from copyhold.policy.permits.revocation.leftovers import awaits_entries, decide_leftover, has_ended, with_actual_end
-from copyhold.policy.permits.succession import grants_access
+from copyhold.policy.permits.status.fields import is_finished
+from copyhold.policy.permits.status.schedule import standby_delay
 from copyhold.policy.plan.decision import Decision, Item, Owner, Verb
 from copyhold.policy.plan.peers import Peer, Proof
 from copyhold.policy.prune.cleanup import release_command

@@ -18,12 +18,12 @@ from copyhold.policy.kube.conditions import ready_of
 from copyhold.policy.permits.approval.approvable import check_approvable
 from copyhold.policy.permits.approval.template_edits import is_edited, with_template_digest
 from copyhold.policy.permits.approval.terms import check_automatic
-from copyhold.policy.permits.errors import Refused
-from copyhold.policy.permits.phases import manager_steps
-from copyhold.policy.permits.phases.extension import not_continued
-from copyhold.policy.permits.phases.transition import Transition
-from copyhold.policy.permits.reasons import NOT_APPROVABLE, TransitionReason
-from copyhold.policy.permits.revocation.retention import with_default_retention
+from copyhold.policy.permits.lifecycle import controller_steps
+from copyhold.policy.permits.request.extension import not_continued
+from copyhold.policy.permits.status.errors import Refused
+from copyhold.policy.permits.status.reasons import NOT_APPROVABLE, TransitionReason
+from copyhold.policy.permits.status.transition import Transition
+from copyhold.policy.permits.templates.durations import with_default_retention
 
 CONDITIONS_NOT_MET = "ApprovalConditionsNotMet"
 
@@ -50,37 +50,37 @@ async def prepare_permit(
         found = await prepare(ctx.cluster, ctx.scheduler.plan_context(parent), template, parent.object, now)
     except Stuck as stuck:
         return PrepareOutcome(
-            manager_steps.block(status, stuck.reason, str(stuck), now), problem=stuck.problem, sources=stuck.sources
+            controller_steps.block(status, stuck.reason, str(stuck), now), problem=stuck.problem, sources=stuck.sources
         )
     snapshot, status = found.snapshot, with_template_digest(status, template["spec"])
     await secrets.keep(ctx.cluster, permits.namespace, parent.object, found.clear)
     if found.failure:
-        return PrepareOutcome(*manager_steps.fail(status, Reason.DRY_RUN_FAILED, found.failure, now, snapshot))
+        return PrepareOutcome(*controller_steps.fail(status, Reason.DRY_RUN_FAILED, found.failure, now, snapshot))
     rules, manual = snapshot.request["approvals"], _why_not_automatic(parent, found, now)
     if not manual:
-        return PrepareOutcome(*manager_steps.auto_approve(status, snapshot, now))
+        return PrepareOutcome(*controller_steps.auto_approve(status, snapshot, now))
     if refusal := _why_not_approvable(parent, found, manual):
-        return PrepareOutcome(*manager_steps.fail(status, *refusal, now, snapshot))
+        return PrepareOutcome(*controller_steps.fail(status, *refusal, now, snapshot))
     message = f"not approved automatically: {manual}" if rules.get("autoIf") else ""
-    return PrepareOutcome(*manager_steps.await_review(status, snapshot, now, message))
+    return PrepareOutcome(*controller_steps.await_review(status, snapshot, now, message))
 
 
 async def retry(ctx: ReconcileContext, parent: Parent, permits: Permits, status: Manifest, now: datetime) -> PrepareOutcome:
     """Repeat the dry run of the stored snapshot. After a failed activation, keep the approval and activate again."""
     if status["failure"]["stage"] == "Activation":
-        return PrepareOutcome(*manager_steps.retry(status, now))
+        return PrepareOutcome(*controller_steps.retry(status, now))
     if is_edited(status, await present_spec(permits.template_of, parent.object)):
-        return PrepareOutcome(*manager_steps.expire(status, TransitionReason.TEMPLATE_CHANGED, now))
+        return PrepareOutcome(*controller_steps.expire(status, TransitionReason.TEMPLATE_CHANGED, now))
     try:
         clear = await secrets.read(ctx.cluster, permits.namespace, parent.object)
     except Blocked as problem:
-        return PrepareOutcome(*manager_steps.fail(status, str(problem.reason), str(problem), now))
+        return PrepareOutcome(*controller_steps.fail(status, str(problem.reason), str(problem), now))
     found = await recheck_snapshot(ctx.cluster, ctx.scheduler.plan_context(parent), parent.object, clear, now)
     if failure := found.failure or not_continued(status["request"]):
-        return PrepareOutcome(*manager_steps.fail(status, Reason.DRY_RUN_FAILED, failure, now, found.snapshot))
+        return PrepareOutcome(*controller_steps.fail(status, Reason.DRY_RUN_FAILED, failure, now, found.snapshot))
     if refusal := _why_not_approvable(parent, found, _why_not_automatic(parent, found, now)):
-        return PrepareOutcome(*manager_steps.fail(status, *refusal, now, found.snapshot))
-    return PrepareOutcome(*manager_steps.retry(status, now, found.snapshot))
+        return PrepareOutcome(*controller_steps.fail(status, *refusal, now, found.snapshot))
+    return PrepareOutcome(*controller_steps.retry(status, now, found.snapshot))
 
 
 async def _usable_template(permits: Permits, parent: Parent) -> Manifest:

@@ -1,6 +1,6 @@
 """Reconciles a permit: performs the steps that are due, until the permit waits for a user or for a time.
 
-Each step verifies the audit trail, asks `phases.schedule` for the action by the API server's clock, performs it, and
+Each step verifies the audit trail, asks `status.schedule` for the action by the API server's clock, performs it, and
 saves the signed transition with the status and the records. A permit that fails verification is revoked.
 
 A transition is written once, because a concurrent write causes a conflict. Nothing is applied at or after `until`.
@@ -39,18 +39,19 @@ from copyhold.manager.transport.client import URGENT
 from copyhold.policy.fairness import tenant_of
 from copyhold.policy.kube.timestamps import format_time, parse_time
 from copyhold.policy.permits.approval.template_edits import is_edited
-from copyhold.policy.permits.audit.trail import append, end_entry, head
-from copyhold.policy.permits.phases import annotation, manager_steps
-from copyhold.policy.permits.phases.conditions import CLOSING, KEPT_DENIAL, with_ready
-from copyhold.policy.permits.phases.extension import ends_with, extended_name
-from copyhold.policy.permits.phases.restore import is_copy
-from copyhold.policy.permits.phases.schedule import Action, Due, active_of, due, ending, holds, is_kept_denial, phase_of
-from copyhold.policy.permits.phases.transition import StatusChange, Transition
-from copyhold.policy.permits.phases.waiting import while_waiting
-from copyhold.policy.permits.reasons import TransitionReason
-from copyhold.policy.permits.revocation.outcome import is_open, last_entry, late_entry, overdue_entry, with_findings
-from copyhold.policy.permits.revocation.records import record_of, with_failure
-from copyhold.policy.permits.revocation.remains import needs_search, retry_of, with_search
+from copyhold.policy.permits.approval.waiting import while_waiting
+from copyhold.policy.permits.audit.records import record_of, with_failure
+from copyhold.policy.permits.end.outcome import is_open, last_entry, late_entry, overdue_entry, with_findings
+from copyhold.policy.permits.end.remains import needs_search, retry_of, with_search
+from copyhold.policy.permits.lifecycle import annotation, controller_steps
+from copyhold.policy.permits.request.extension import ends_with, extended_name
+from copyhold.policy.permits.request.restore import is_copy
+from copyhold.policy.permits.status.conditions import CLOSING, KEPT_DENIAL, with_ready
+from copyhold.policy.permits.status.fields import active_of, holds, phase_of
+from copyhold.policy.permits.status.reasons import TransitionReason
+from copyhold.policy.permits.status.schedule import Action, Due, due, ending, is_kept_denial
+from copyhold.policy.permits.status.trail import append, end_entry, head
+from copyhold.policy.permits.status.transition import StatusChange, Transition
 from copyhold.policy.tenancy import Tenancy, terminating
 
 MAX_STEPS = 12
@@ -226,10 +227,10 @@ class _Reconcile:
         if FINALIZER not in self.state.parent.finalizers:
             await set_finalizer(self.ctx, self.state, present=True)
         at = min(parse_time(self.permit["metadata"]["creationTimestamp"]), now)
-        status, step = manager_steps.create(self.permit, at)
+        status, step = controller_steps.create(self.permit, at)
         if copy:  # both transitions in one write, so that a crash cannot leave it Created
             status = append(status, self.state.parent.uid, step, at, self.permits.keyring.sign)
-            status, step = manager_steps.expire(status, TransitionReason.RESTORED, at)
+            status, step = controller_steps.expire(status, TransitionReason.RESTORED, at)
         await self._write(status, step, at=at)
         return True
 
@@ -298,7 +299,7 @@ class _Reconcile:
     async def _expire(self, found: Due, _: datetime) -> bool:
         """Revoke the access first, and then record the expiry."""
         gone = await self._revoke()
-        status, step = manager_steps.expire(self.status, found.reason, self.ctx.clock.now())
+        status, step = controller_steps.expire(self.status, found.reason, self.ctx.clock.now())
         await self._write(self._with_revocation_result(status), step)
         self._measure_removal(gone)
         return True
@@ -349,7 +350,7 @@ class _Reconcile:
             objects, failed = await search(self.ctx.cluster, self.permit)
             status = with_search(status, objects, failed, self.ctx.clock.now(), last=last)
         entry = await self._if_verified(last_entry(status, reported))
-        await self._write(manager_steps.retain(status, self.ctx.clock.now()), entry)
+        await self._write(controller_steps.retain(status, self.ctx.clock.now()), entry)
         return True
 
     async def _if_verified(self, step: Transition | None) -> Transition | None:
@@ -378,11 +379,13 @@ class _Reconcile:
             return with_ready(status, now, "False", Reason.REVOCATION_INCOMPLETE, message)
         if is_open(status):
             return with_ready(status, now, *CLOSING)
-        return manager_steps.retain(status, now) if phase_of(status) is Phase.EXPIRED else status
+        return controller_steps.retain(status, now) if phase_of(status) is Phase.EXPIRED else status
 
     async def _retain(self, found: Due, now: datetime) -> bool:
         await self._write(
-            with_ready(self.status, now, *KEPT_DENIAL) if is_kept_denial(self.permit) else manager_steps.retain(self.status, now)
+            with_ready(self.status, now, *KEPT_DENIAL)
+            if is_kept_denial(self.permit)
+            else controller_steps.retain(self.status, now)
         )
         self._requeue_at(found.at)
         return False
@@ -391,7 +394,7 @@ class _Reconcile:
         """Delete a permit that has no targets left and does not need to be kept any longer."""
         parent, permits = self.state.parent, self.permits
         if self._has_unreported_transitions() or CURSOR in self.status:
-            await self._write(self.status if parent.deleting else manager_steps.retain(self.status, now))
+            await self._write(self.status if parent.deleting else controller_steps.retain(self.status, now))
         if self._awaits_outbox(now):
             return False
         if not parent.deleting:

@@ -12,7 +12,7 @@ from copyhold.apis.reasons import Reason
 from copyhold.manager.kube.interfaces import Cluster, ClusterReader
 from copyhold.manager.kube.resources import PERMIT_RECORDS
 from copyhold.policy.kube.timestamps import EARLIEST
-from copyhold.policy.permits.revocation.records import Usage, exceeded_limit, is_due, usage_of
+from copyhold.policy.permits.audit.records import Usage, exceeded_limit, is_due, usage_of
 
 _LIST_PERIOD = timedelta(seconds=30)
 

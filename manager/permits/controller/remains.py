@@ -7,7 +7,7 @@ from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Problem
 from copyhold.manager.common.pacing import paced
 from copyhold.manager.kube.interfaces import ClusterReader
-from copyhold.policy.permits.revocation.remains import Query, due_queries, remaining
+from copyhold.policy.permits.end.remains import Query, due_queries, remaining
 
 SEARCH_SECONDS = 10.0
 """The time limit of one attempt. The message about the end waits for the first one."""

@@ -33,8 +33,8 @@ from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
 from copyhold.manager.reconcile.write.executor import execute_one
 from copyhold.manager.reconcile.write.options import ExecuteOptions
 from copyhold.manager.reconcile.write.step import Save, settle_outcome
-from copyhold.policy.permits.revocation.emptying import can_be_emptied, emptying_patch, finalizer_patch
-from copyhold.policy.permits.revocation.substitutes import can_substitute, may_have_substitute, may_release_as_parent
+from copyhold.policy.permits.end.emptying import can_be_emptied, emptying_patch, finalizer_patch
+from copyhold.policy.permits.end.substitutes import can_substitute, may_have_substitute, may_release_as_parent
 from copyhold.policy.plan.decide import decide
 from copyhold.policy.plan.decision import Owner
 from copyhold.policy.ssa.ownership import observe

@@ -17,8 +17,9 @@ from copyhold.manager.reconcile.context import Observer, ReconcileContext
 from copyhold.manager.reconcile.state.inventory import Inventory
 from copyhold.manager.reconcile.state.outcome import Outcome
 from copyhold.manager.reconcile.state.parent_state import ParentState
-from copyhold.policy.permits.phases import annotation
-from copyhold.policy.permits.phases.schedule import ending, holds, seconds_left, standby_delay
+from copyhold.policy.permits.lifecycle import annotation
+from copyhold.policy.permits.status.fields import holds
+from copyhold.policy.permits.status.schedule import ending, seconds_left, standby_delay
 from copyhold.policy.record_index import RecordIndex
 
 log = structlog.get_logger("copyhold")

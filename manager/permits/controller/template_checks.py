@@ -31,8 +31,8 @@ from copyhold.manager.permits.controller.runner_access import RunnerAccess
 from copyhold.manager.permits.controller.runners import Runners
 from copyhold.manager.permits.validation.template import GLOBAL, KINDS, selects
 from copyhold.policy.fairness import tenant_at
-from copyhold.policy.permits.phases.schedule import UNDECIDED
-from copyhold.policy.permits.templates.template_warnings import (
+from copyhold.policy.permits.status.fields import UNDECIDED
+from copyhold.policy.permits.templates.warnings import (
     WARNINGS,
     atomic_warning,
     identity_of,

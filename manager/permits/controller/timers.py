@@ -12,7 +12,7 @@ from copyhold.manager.kube.resources import JOBS
 from copyhold.manager.reconcile.context import ReconcileContext, Result
 from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
 from copyhold.policy.kube.timestamps import parse_time
-from copyhold.policy.permits.revocation.fail_safe import DELAY, NO_END, armed, finished_at, timers_of
+from copyhold.policy.permits.activation.fail_safe import DELAY, NO_END, armed, finished_at, timers_of
 
 RECHECK_DELAY = 2.0
 """Seconds until a new Job is read again. Its TTL depends on the time of its completion."""

@@ -9,7 +9,7 @@ from copyhold.apis.meta import Manifest, Ref
 from copyhold.manager.controller.cache import Cache
 from copyhold.manager.permits.signing import verify
 from copyhold.manager.permits.signing.keys import Keyring
-from copyhold.policy.permits.audit.trail import end_entry
+from copyhold.policy.permits.status.trail import end_entry
 
 log = structlog.get_logger("copyhold")
 

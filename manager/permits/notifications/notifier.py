@@ -23,12 +23,12 @@ from copyhold.manager.permits.notifications.outbox import Outbox
 from copyhold.manager.permits.notifications.sender import Sender
 from copyhold.manager.permits.signing import keys
 from copyhold.manager.telemetry.notifications import NotificationMetrics
+from copyhold.policy.permits.audit.summary import summarize
+from copyhold.policy.permits.end.outcome import announceable
 from copyhold.policy.permits.notifications.delivery import DeliveryResult, backoff
 from copyhold.policy.permits.notifications.notification import Notification
 from copyhold.policy.permits.notifications.reminders import continued_by
-from copyhold.policy.permits.notifications.summary import summarize
-from copyhold.policy.permits.phases.schedule import ENDED
-from copyhold.policy.permits.revocation.outcome import announceable
+from copyhold.policy.permits.status.fields import ENDED
 
 log = structlog.get_logger("copyhold")
 

@@ -3,7 +3,7 @@
 | Part | Check |
 | --- | --- |
 | seal | a known key signed the namespace, the name and the spec, including the requester |
-| trail | the audit trail is complete, and a known key signed each entry (`policy.permits.audit.trail`) |
+| trail | the audit trail is complete, and a known key signed each entry (`policy.permits.status.trail`) |
 | requester, phase | they match the first and the last transition, respectively |
 | snapshot | it matches its digest, and the last transition was signed with that digest |
 | end | it matches the transition that grants the access |
@@ -25,9 +25,9 @@ from copyhold.apis.values import value_class
 from copyhold.manager.permits.signing import ed25519
 from copyhold.policy.kube.canonical import canonical
 from copyhold.policy.permits.approval.approvals import required_approvals
-from copyhold.policy.permits.approval.digest import digest
-from copyhold.policy.permits.audit.trail import Verify, seal_texts, verify
-from copyhold.policy.permits.reasons import TransitionReason, approved_by
+from copyhold.policy.permits.status.reasons import TransitionReason, approved_by
+from copyhold.policy.permits.status.snapshot import digest
+from copyhold.policy.permits.status.trail import Verify, seal_texts, verify
 
 
 class FindingPart(StrEnum):

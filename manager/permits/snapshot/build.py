@@ -35,12 +35,12 @@ from copyhold.manager.reconcile.read.plan_context import PlanContext
 from copyhold.manager.reconcile.read.sources import Source
 from copyhold.manager.render.documents import Document, Job
 from copyhold.policy.kube.canonical import whole
-from copyhold.policy.permits.continuation import TIME_SHIFT, varied_variables
-from copyhold.policy.permits.phases.extension import data_deadline, not_continued
-from copyhold.policy.permits.phases.schedule import time_limit
-from copyhold.policy.permits.phases.snapshot import Snapshot
-from copyhold.policy.permits.revocation.fail_safe import NO_END, with_timers
-from copyhold.policy.permits.succession import first_uid, request_name
+from copyhold.policy.permits.activation.fail_safe import NO_END, with_timers
+from copyhold.policy.permits.activation.succession import first_uid, request_name
+from copyhold.policy.permits.request.continuation import TIME_SHIFT, varied_variables
+from copyhold.policy.permits.request.extension import data_deadline, not_continued
+from copyhold.policy.permits.status.fields import time_limit
+from copyhold.policy.permits.status.snapshot import Snapshot
 from copyhold.policy.permits.templates.durations import data_refusal, rendered_data
 from copyhold.policy.read.denials import see_rbac
 from copyhold.policy.render.placement import check_document

@@ -34,13 +34,13 @@ from copyhold.manager.permits.snapshot.layout import with_targets
 from copyhold.manager.reconcile.plan.planner import Proposal, propose
 from copyhold.manager.reconcile.read.plan_context import PlanContext, PlanRequest
 from copyhold.policy.kube.velero import EXCLUDE_LABEL
-from copyhold.policy.permits.booking import after_their_end, awaits_revocation, ending_before, is_freed
+from copyhold.policy.permits.activation.booking import after_their_end, awaits_revocation, ending_before, is_freed
+from copyhold.policy.permits.activation.succession import extended_owner
 from copyhold.policy.permits.exceptions.other_tools import blocked_tools, refusal
 from copyhold.policy.permits.exceptions.permit import has_record, record_after
 from copyhold.policy.permits.exceptions.preview import override_texts, read_permission, replaced_managers
 from copyhold.policy.permits.permissions.roles import BINDINGS, Binding
-from copyhold.policy.permits.phases.extension import changed_target
-from copyhold.policy.permits.succession import extended_owner
+from copyhold.policy.permits.request.extension import changed_target
 from copyhold.policy.plan.decision import Decision, Owner, Verb
 from copyhold.policy.plan.ownership.precedence import unforceable_conflicts
 from copyhold.policy.plan.remedies import field_taken

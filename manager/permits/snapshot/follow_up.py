@@ -2,7 +2,7 @@
 
 A template with fixed names may render different content each time, such as a random password or the name of the permit. The two
 permits would then conflict on their shared targets. The follow-up therefore applies the same objects with the same values,
-as long as a new request would get them too (`policy.permits.continuation`).
+as long as a new request would get them too (`policy.permits.request.continuation`).
 """
 
 from collections.abc import Awaitable, Callable, Sequence
@@ -22,10 +22,10 @@ from copyhold.manager.permits.snapshot import secrets
 from copyhold.manager.permits.snapshot.compare import CHANGES, key_of, with_fields
 from copyhold.manager.permits.snapshot.layout import targets_of, with_targets
 from copyhold.manager.reconcile.read.live import CreatedBy
-from copyhold.policy.permits.continuation import is_still_rendered
-from copyhold.policy.permits.phases.extension import data_keys, is_extended
-from copyhold.policy.permits.revocation.fail_safe import GROUP_NAME
-from copyhold.policy.permits.succession import extends
+from copyhold.policy.permits.activation.fail_safe import GROUP_NAME
+from copyhold.policy.permits.activation.succession import extends
+from copyhold.policy.permits.request.continuation import is_still_rendered
+from copyhold.policy.permits.request.extension import data_keys, is_extended
 
 log = structlog.get_logger("copyhold")
 

@@ -14,9 +14,9 @@ from copyhold.manager.reconcile.write.options import ExecuteOptions
 from copyhold.manager.reconcile.write.removal_actions import apply_nothing, prepare_release, read_for_release, remove
 from copyhold.manager.reconcile.write.ssa import check_unchanged, patch, read, repair_ownership, try_read
 from copyhold.policy.kube.contents import has_data
+from copyhold.policy.permits.end.leftovers import UNKNOWN_FIELDS
 from copyhold.policy.permits.exceptions.end import ended, removal_patch, with_earlier_owners
 from copyhold.policy.permits.exceptions.record import can_record
-from copyhold.policy.permits.revocation.leftovers import UNKNOWN_FIELDS
 from copyhold.policy.plan.decision import Decision, Owner, Verb
 from copyhold.policy.plan.peers import Proof
 from copyhold.policy.prune.cleanup import release_command

@@ -10,9 +10,7 @@ from copyhold.manager.permits.snapshot import secrets
 from copyhold.manager.permits.snapshot.layout import targets_of
 from copyhold.manager.reconcile.read.plan_context import PlanContext
 from copyhold.policy.kube.contents import has_data, is_binding
-from copyhold.policy.permits.exceptions.record import can_record
-from copyhold.policy.permits.phases.extension import data_keys
-from copyhold.policy.permits.succession import (
+from copyhold.policy.permits.activation.succession import (
     continues_exception,
     extends,
     in_one_chain,
@@ -22,6 +20,8 @@ from copyhold.policy.permits.succession import (
     renders_equally,
     succeeds,
 )
+from copyhold.policy.permits.exceptions.record import can_record
+from copyhold.policy.permits.request.extension import data_keys
 from copyhold.policy.plan.decision import Item
 from copyhold.policy.plan.peers import Proof
 from copyhold.policy.ssa.masking import is_secret

@@ -12,8 +12,8 @@ from copyhold.apis.meta import Manifest
 from copyhold.manager.dryrun.template_outline import outlined
 from copyhold.manager.permits.validation.permit import check_offered
 from copyhold.policy.kube.deep_json import is_too_deep
-from copyhold.policy.permits.errors import Refused
-from copyhold.policy.permits.templates.template_roles import UNKNOWN_ROLE, bound_roles
+from copyhold.policy.permits.status.errors import Refused
+from copyhold.policy.permits.templates.bound_roles import UNKNOWN_ROLE, bound_roles
 
 _PUBLIC = ("description", "paramSchema", "defaultDuration", "maxDuration", "keepFor", "approvals")
 

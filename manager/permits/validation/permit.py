@@ -21,7 +21,7 @@ from copyhold.policy.kube.conditions import ready_of
 from copyhold.policy.kube.timestamps import format_time, parse_time
 from copyhold.policy.permits.approval.approvable import check_new, check_reason
 from copyhold.policy.permits.approval.terms import check_start
-from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.status.errors import Refused
 from copyhold.policy.permits.templates.durations import certain_data, data_refusal, longest_duration
 
 

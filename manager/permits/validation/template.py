@@ -21,8 +21,8 @@ from copyhold.manager.permits.validation.params import check_schema
 from copyhold.manager.render.names import Names
 from copyhold.manager.render.requests import PermitGroup
 from copyhold.policy.cel import CelError, regex
+from copyhold.policy.permits.activation import fail_safe
 from copyhold.policy.permits.approval.approvals import check_conditions
-from copyhold.policy.permits.revocation import fail_safe
 from copyhold.policy.permits.templates.durations import default_duration
 from copyhold.policy.permits.templates.refused_kinds import target_error
 

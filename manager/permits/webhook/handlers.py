@@ -15,7 +15,7 @@ from copyhold.manager.permits.validation.template import TemplateOf
 from copyhold.manager.permits.webhook.lookups import Lookups
 from copyhold.manager.permits.webhook.review import PermitAdmission
 from copyhold.manager.render.pool import Renderer
-from copyhold.policy.permits.audit.trail import Sign
+from copyhold.policy.permits.status.trail import Sign
 from copyhold.policy.platforms import NO_PRESET, Preset
 
 

@@ -10,8 +10,8 @@ from copyhold.manager.controller.cache import Cache
 from copyhold.manager.kube.interfaces import Cluster
 from copyhold.manager.permits.requester import access_review, by_another_authorizer, request_refusal, standing_of
 from copyhold.manager.permits.validation.template import KINDS
-from copyhold.policy.permits.approval.requester import APPROVE, approval_refusal
-from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.request.requester import APPROVE, approval_refusal
+from copyhold.policy.permits.status.errors import Refused
 
 
 @value_class

@@ -1,11 +1,11 @@
 """Handles the AdmissionReviews for permits and permit templates. Any of these requests can be denied. Otherwise:
 
 - CREATE of a permit: `spec.requester` is set to the user that the API server authenticated, and is signed. The user's permission
-  to request must not come from a permit or another offer (`approval.requester`). A dry run with the annotation
+  to request must not come from a permit or another offer (`request.requester`). A dry run with the annotation
   `copyhold.dev/list-templates` returns the templates that the user can request instead.
-- UPDATE of a permit's annotation `copyhold.dev/transition`: the request is authorized and signed (`phases.annotation`).
-- UPDATE of a permit's status: the status becomes the result of `phases.lifecycle.apply_request`. Only the fields that
-  `phases.status_patch` reads are taken from the submitted status.
+- UPDATE of a permit's annotation `copyhold.dev/transition`: the request is authorized and signed (`lifecycle.annotation`).
+- UPDATE of a permit's status: the status becomes the result of `lifecycle.user_steps.apply_request`. Only the fields that
+  `status.status_patch` reads are taken from the submitted status.
 - CREATE or UPDATE of a template: the response may carry warnings.
 
 A new and an ended permit get a warning for each other permit that grants the same access. A dry run signs nothing.
@@ -31,14 +31,15 @@ from copyhold.manager.permits.validation.permit import check_creation, spec_of
 from copyhold.manager.permits.validation.template import KINDS, Check, TemplateOf, judge, present_spec, warnings
 from copyhold.manager.permits.webhook.lookups import Lookups
 from copyhold.policy.kube.timestamps import format_time
-from copyhold.policy.permits.approval.actors import actor_of
-from copyhold.policy.permits.audit.trail import Sign, append, seal_text
-from copyhold.policy.permits.errors import Refused
-from copyhold.policy.permits.permissions.overlap import overlap_warnings
-from copyhold.policy.permits.phases import annotation, restore
-from copyhold.policy.permits.phases.extension import start_of
-from copyhold.policy.permits.phases.lifecycle import apply_request
-from copyhold.policy.permits.phases.transition import StatusChange
+from copyhold.policy.permits.lifecycle import annotation
+from copyhold.policy.permits.lifecycle.user_steps import apply_request
+from copyhold.policy.permits.request import restore
+from copyhold.policy.permits.request.extension import start_of
+from copyhold.policy.permits.request.overlap import overlap_warnings
+from copyhold.policy.permits.status.actors import actor_of
+from copyhold.policy.permits.status.errors import Refused
+from copyhold.policy.permits.status.trail import Sign, append, seal_text
+from copyhold.policy.permits.status.transition import StatusChange
 from copyhold.policy.platforms import NO_PRESET, Preset
 
 REASONS = {400: "BadRequest", 403: "Forbidden", 409: "Conflict", 422: "Invalid"}

@@ -1,1 +1,1 @@
-"""Who may request or approve a permit, and on which terms."""
+"""Who may approve a permit, on which terms, and the status during its review."""

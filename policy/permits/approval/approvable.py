@@ -9,7 +9,6 @@ from copyhold.apis.copyhold.permittemplate import SelfApproval
 from copyhold.apis.copyhold.subject import SubjectKind
 from copyhold.apis.meta import Manifest
 from copyhold.policy.cel import regex
-from copyhold.policy.permits.approval.actors import actor_of, requester_of
 from copyhold.policy.permits.approval.approvals import (
     demand,
     explain_conditions,
@@ -20,8 +19,9 @@ from copyhold.policy.permits.approval.approvals import (
     required_approvals,
     shortened,
 )
-from copyhold.policy.permits.errors import Refused
 from copyhold.policy.permits.permissions.grantees import is_grantee
+from copyhold.policy.permits.status.actors import actor_of, requester_of
+from copyhold.policy.permits.status.errors import Refused
 
 _STATUS = re.compile(r"\brequest\.\??status\b")
 _METADATA = re.compile(r"\brequest\.\??metadata\.\??(name|uid|generation|resourceVersion)\b")

@@ -21,10 +21,10 @@ from copyhold.policy import cel
 from copyhold.policy.cel.environment import vocabulary
 from copyhold.policy.cel.types import DYN, STRING, TIMESTAMP, Type, map_of
 from copyhold.policy.kube.timestamps import parse_time
-from copyhold.policy.permits.approval.actors import may_be_same, requester_of, why_same
-from copyhold.policy.permits.errors import Refused
 from copyhold.policy.permits.permissions import grants
 from copyhold.policy.permits.permissions.grantees import is_grantee
+from copyhold.policy.permits.status.actors import may_be_same, requester_of, why_same
+from copyhold.policy.permits.status.errors import Refused
 
 _PERSON = map_of(STRING, DYN)
 VARIABLES: Mapping[str, Type] = {

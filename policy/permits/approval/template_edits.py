@@ -14,7 +14,7 @@ from copyhold.apis.copyhold.permittemplate import Approvals
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Manifest, text_at
 from copyhold.policy.kube.canonical import canonical, whole
-from copyhold.policy.permits.phases.schedule import UNDECIDED, active_of
+from copyhold.policy.permits.status.fields import UNDECIDED, active_of
 
 FIELD = "templateDigest"
 

@@ -11,10 +11,11 @@ from copyhold.apis.copyhold.duration import extended_seconds
 from copyhold.apis.copyhold.permitstatus import ActorType
 from copyhold.apis.meta import Manifest
 from copyhold.policy.kube.timestamps import format_time, later, parse_time
-from copyhold.policy.permits.approval.actors import SYSTEM
 from copyhold.policy.permits.approval.approvals import check_rules, is_stated, required_approvals
-from copyhold.policy.permits.errors import Refused
-from copyhold.policy.permits.phases.schedule import good_until, time_limit
+from copyhold.policy.permits.status.actors import SYSTEM
+from copyhold.policy.permits.status.errors import Refused
+from copyhold.policy.permits.status.fields import time_limit
+from copyhold.policy.permits.status.schedule import good_until
 
 AUTOMATIC_START_DELAY = "24h"
 """The default of `approvals.maxStartDelay` for an automatic approval, which relies on the groups at the time of the request."""

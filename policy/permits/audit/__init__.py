@@ -1,1 +1,1 @@
-"""The audit trail, the access report and the API server's audit log."""
+"""What auditors read: summaries, the access report, PermitRecords and the API server's audit log."""

@@ -12,7 +12,7 @@ from copyhold.apis.values import value_class
 from copyhold.policy.kube.timestamps import LATEST, format_time, later, parse_time
 from copyhold.policy.permits.audit.audit_event import AuditEvent, User
 from copyhold.policy.permits.permissions.roles import Binding, subject
-from copyhold.policy.permits.reasons import TransitionReason
+from copyhold.policy.permits.status.reasons import TransitionReason
 
 SILENCE = timedelta(minutes=10)
 """A longer time without any event suggests that a file of the log is missing."""

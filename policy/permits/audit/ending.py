@@ -6,12 +6,13 @@ from typing import NamedTuple
 from copyhold.apis.copyhold.permitstatus import ActorType, Phase
 from copyhold.apis.meta import Key, Manifest
 from copyhold.policy.kube.timestamps import parse_time, span
-from copyhold.policy.permits.approval.actors import same
-from copyhold.policy.permits.audit.period import period_of
-from copyhold.policy.permits.phases.schedule import ENDED, GIVING, UNDECIDED, active_of, holds, seconds_left
-from copyhold.policy.permits.reasons import TransitionReason
-from copyhold.policy.permits.revocation.outcome import REVOCATION_GRACE
-from copyhold.policy.permits.revocation.remains import described
+from copyhold.policy.permits.end.outcome import REVOCATION_GRACE
+from copyhold.policy.permits.end.remains import described
+from copyhold.policy.permits.status.actors import same
+from copyhold.policy.permits.status.fields import ENDED, GIVING, UNDECIDED, active_of, holds
+from copyhold.policy.permits.status.period import period_of
+from copyhold.policy.permits.status.reasons import TransitionReason
+from copyhold.policy.permits.status.schedule import seconds_left
 
 _CAUSES: dict[str, str] = {
     TransitionReason.EXPIRED: "ended on time",

@@ -4,10 +4,10 @@ from collections.abc import Container
 from typing import NamedTuple
 
 from copyhold.apis.meta import Key, Manifest
-from copyhold.policy.permits.notifications.summary import joined
-from copyhold.policy.permits.phases.schedule import active_of
-from copyhold.policy.permits.reasons import TransitionReason
-from copyhold.policy.permits.revocation.remains import described, listed_objects, needs_search, queries
+from copyhold.policy.permits.end.remains import described, listed_objects, needs_search, queries
+from copyhold.policy.permits.status.fields import active_of
+from copyhold.policy.permits.status.reasons import TransitionReason
+from copyhold.policy.permits.status.wording import joined
 
 
 class Excess(NamedTuple):

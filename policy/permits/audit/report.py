@@ -7,19 +7,19 @@ from datetime import UTC, datetime, time, tzinfo
 from copyhold.apis.copyhold.duration import extended_seconds
 from copyhold.apis.meta import RBAC, Key, Manifest, Ref, text_at
 from copyhold.policy.kube.timestamps import EARLIEST, LATEST, later, parse_time
+from copyhold.policy.permits.activation.fail_safe import without_timers
 from copyhold.policy.permits.audit.ending import Ending, ending_of
 from copyhold.policy.permits.audit.excess import Excess, excess_of
-from copyhold.policy.permits.audit.period import period_of
+from copyhold.policy.permits.audit.summary import summarize
+from copyhold.policy.permits.end.untraceable import untraceable_note
 from copyhold.policy.permits.exceptions.preview import changed_fields
-from copyhold.policy.permits.notifications.summary import summarize
 from copyhold.policy.permits.permissions.access import access_of, for_review, namespaces_of
 from copyhold.policy.permits.permissions.grantees import is_grantee
 from copyhold.policy.permits.permissions.grants import ANYBODY
 from copyhold.policy.permits.permissions.risks import Risk, risks_of
-from copyhold.policy.permits.phases.schedule import active_of
-from copyhold.policy.permits.reasons import TransitionReason
-from copyhold.policy.permits.revocation.fail_safe import without_timers
-from copyhold.policy.permits.revocation.untraceable import untraceable_note
+from copyhold.policy.permits.status.fields import active_of
+from copyhold.policy.permits.status.period import period_of
+from copyhold.policy.permits.status.reasons import TransitionReason
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

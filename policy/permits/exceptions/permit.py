@@ -9,6 +9,7 @@ from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Key, Manifest, Ref
 from copyhold.apis.problems import Blocked
 from copyhold.apis.reasons import Reason
+from copyhold.policy.permits.activation.succession import in_one_chain
 from copyhold.policy.permits.exceptions.list_order import in_live_order
 from copyhold.policy.permits.exceptions.recognition import exceptions_of, overridable, overrides_of
 from copyhold.policy.permits.exceptions.record import (
@@ -25,7 +26,6 @@ from copyhold.policy.permits.exceptions.record import (
     records_of,
     writer_of,
 )
-from copyhold.policy.permits.succession import in_one_chain
 from copyhold.policy.plan.apply_body import PreparedApply
 from copyhold.policy.plan.decision import Decision, Item, Owner
 from copyhold.policy.plan.exception_hooks import ExceptionHooks

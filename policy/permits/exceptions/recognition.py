@@ -6,8 +6,8 @@ from datetime import datetime
 from copyhold.apis.copyhold.globaltenantresource import KIND as GLOBAL
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Key, Manifest, Ref, text_at
+from copyhold.policy.permits.activation.succession import grants_access, in_one_chain
 from copyhold.policy.permits.exceptions.record import can_record
-from copyhold.policy.permits.succession import grants_access, in_one_chain
 from copyhold.policy.plan.decision import Item, Override
 from copyhold.policy.plan.ownership.ranking import ParentOf
 from copyhold.policy.ssa.ownership import Holding

@@ -7,14 +7,15 @@ from collections.abc import Iterator
 from copyhold.apis.copyhold.permitstatus import ActorType, Phase
 from copyhold.apis.copyhold.resourcepermit import TemplateKind
 from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.audit.summary import length_of
+from copyhold.policy.permits.end.sessions import OPEN_SESSIONS
 from copyhold.policy.permits.notifications.chat_grants import grant_lines, risk_labels
 from copyhold.policy.permits.notifications.chat_text import Bold, Line, Link, Quote, listed
 from copyhold.policy.permits.notifications.notification import REMINDERS, WHILE_ACTIVE, Event, Notification
-from copyhold.policy.permits.notifications.summary import length_of, shorten
 from copyhold.policy.permits.permissions.access import for_review
 from copyhold.policy.permits.permissions.roles import RoleKey
-from copyhold.policy.permits.reasons import REQUEST_AGAIN, TransitionReason
-from copyhold.policy.permits.revocation.sessions import OPEN_SESSIONS
+from copyhold.policy.permits.status.reasons import REQUEST_AGAIN, TransitionReason
+from copyhold.policy.permits.status.wording import shorten
 
 CHAT_EVENTS = frozenset(Event) - {Event.CREATED, Event.ACTIVE, Event.RETRYING}
 

@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from itertools import accumulate
 
 from copyhold.apis.values import value_class
-from copyhold.policy.permits.notifications.summary import shorten
+from copyhold.policy.permits.status.wording import shorten
 
 
 @value_class

@@ -5,7 +5,7 @@ from enum import StrEnum
 
 from copyhold.apis.meta import Manifest
 from copyhold.apis.values import value_class
-from copyhold.policy.permits.reasons import TransitionReason
+from copyhold.policy.permits.status.reasons import TransitionReason
 
 
 class Event(StrEnum):

@@ -16,12 +16,13 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.values import value_class
 from copyhold.policy.kube.conditions import ready_of
 from copyhold.policy.kube.timestamps import LATEST, format_time, later, parse_time
+from copyhold.policy.permits.audit.summary import summarize
 from copyhold.policy.permits.notifications.notification import WHILE_ACTIVE, Event, Notification
 from copyhold.policy.permits.notifications.subscription import Subscription
-from copyhold.policy.permits.notifications.summary import summarize
-from copyhold.policy.permits.phases.extension import ends_with
-from copyhold.policy.permits.phases.schedule import ENDED, GIVING, UNDECIDED, deadline
-from copyhold.policy.permits.reasons import TransitionReason
+from copyhold.policy.permits.request.extension import ends_with
+from copyhold.policy.permits.status.fields import ENDED, GIVING, UNDECIDED
+from copyhold.policy.permits.status.reasons import TransitionReason
+from copyhold.policy.permits.status.schedule import deadline
 
 BLOCKED_AFTER = 60.0
 """Seconds before a blocked permit is reported. The cause is often brief, as when a template is applied with its permit."""

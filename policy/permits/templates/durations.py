@@ -1,11 +1,11 @@
-"""How long a new permit of a template lasts. Each function takes the template's `spec`."""
+"""How long a new permit of a template lasts, and how long it is kept after its end. `spec` is the template's."""
 
 from collections.abc import Iterable, Iterator
 
 from copyhold.apis.copyhold.duration import extended_seconds
 from copyhold.apis.copyhold.permittemplate import DEFAULT_LIMIT
 from copyhold.apis.intent import Creation, Deletion, Group
-from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.meta import Key, Manifest, Ref, text_at
 from copyhold.policy.kube.contents import is_generated, is_stateless
 from copyhold.policy.rbac.needs import target_kind
 from copyhold.policy.wording.lists import some
@@ -51,3 +51,10 @@ def data_refusal(spec: Manifest, asked: str | None, data: Iterable[Key | str]) -
         f"spec.duration: the end of the permit deletes {some(names)} with all data, and neither the request nor its template "
         f"sets a duration: request a duration of at most {DEFAULT_LIMIT}, or ask the template's author to set maxDuration"
     )
+
+
+def with_default_retention(template: Manifest, default: str) -> Manifest:
+    """The template with the default, unless it has a `keepFor`. The value `0s` counts as one."""
+    if not default or text_at(template, "spec", "keepFor"):
+        return template
+    return template | {"spec": template["spec"] | {"keepFor": default}}

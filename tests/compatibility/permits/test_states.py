@@ -12,7 +12,7 @@ from copyhold.apis.copyhold.resourcepermit import TRANSITION
 from copyhold.manager.app.inprocess import InProcess, rest
 from copyhold.manager.permits.controller.context import PermitObserver
 from copyhold.manager.permits.snapshot.layout import targets_of
-from copyhold.policy.permits.phases.restore import is_copy
+from copyhold.policy.permits.request.restore import is_copy
 from tests.compatibility.folder import Opened, open_archive
 from tests.compatibility.record_data import binding, permit, reaches
 from tests.compatibility.record_permits import ARCHIVE, CONTEXT, GRANTED, STATES, is_recorded, secret, state

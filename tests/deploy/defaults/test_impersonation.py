@@ -2,7 +2,7 @@
 
 import pytest
 
-from copyhold.policy.permits.revocation.fail_safe import timer_job
+from copyhold.policy.permits.activation.fail_safe import timer_job
 from tests.support.api import ref
 from tests.support.deploy.access import MANAGER, RBAC
 from tests.support.stage import VERSION, config_map, group

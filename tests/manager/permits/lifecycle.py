@@ -10,11 +10,11 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from copyhold.apis.meta import Manifest
 from copyhold.manager.permits.signing import ed25519
 from copyhold.manager.permits.signing.verify import FindingPart, check
-from copyhold.policy.permits.audit.trail import append, seal_text
-from copyhold.policy.permits.phases import manager_steps
-from copyhold.policy.permits.phases.lifecycle import apply_request
-from copyhold.policy.permits.phases.snapshot import Snapshot
-from copyhold.policy.permits.phases.transition import Transition
+from copyhold.policy.permits.lifecycle import controller_steps
+from copyhold.policy.permits.lifecycle.user_steps import apply_request
+from copyhold.policy.permits.status.snapshot import Snapshot
+from copyhold.policy.permits.status.trail import append, seal_text
+from copyhold.policy.permits.status.transition import Transition
 
 START = datetime(2026, 3, 1, 12, 0, 0, tzinfo=UTC)
 UID = "0b3c5a1e-0000-4000-8000-000000000001"
@@ -91,11 +91,11 @@ class Life:
 
     def created(self) -> Life:
         """Advance to Created."""
-        return self.take(manager_steps.create(self.permit, self.now))
+        return self.take(controller_steps.create(self.permit, self.now))
 
     def requested(self, **kind: Any) -> Life:
         """Advance to Requested."""
-        return self.created().take(manager_steps.await_review(self.status, snapshot(**kind), self.now))
+        return self.created().take(controller_steps.await_review(self.status, snapshot(**kind), self.now))
 
     def approved(self, **kind: Any) -> Life:
         """Advance to Approved, with two approvals."""
@@ -103,19 +103,19 @@ class Life:
 
     def begun(self, **kind: Any) -> Life:
         """Advance to just before the first write."""
-        return self.approved(**kind).take(manager_steps.begin(self.status, self.now))
+        return self.approved(**kind).take(controller_steps.begin(self.status, self.now))
 
     def active(self, **kind: Any) -> Life:
         """Advance to Active."""
-        return self.begun(**kind).take(manager_steps.activate(self.status, self.now))
+        return self.begun(**kind).take(controller_steps.activate(self.status, self.now))
 
     def failed(self) -> Life:
         """Advance to Failed, after the activation was rolled back."""
-        return self.begun().take(manager_steps.fail(self.status, "ResourceApplyFailed", "Role solar/reader: no", self.now))
+        return self.begun().take(controller_steps.fail(self.status, "ResourceApplyFailed", "Role solar/reader: no", self.now))
 
     def auto(self) -> Life:
         """Approve automatically."""
-        return self.created().take(manager_steps.auto_approve(self.status, snapshot(auto=True, required=1), self.now))
+        return self.created().take(controller_steps.auto_approve(self.status, snapshot(auto=True, required=1), self.now))
 
     def found(self, **known: str) -> list[tuple[FindingPart, int | None]]:
         """The findings of the verification, each with its part and its transition."""

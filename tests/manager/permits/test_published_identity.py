@@ -6,7 +6,7 @@ import pytest
 
 from copyhold.manager.app.publisher import settings_of
 from copyhold.manager.client.permits.identity import comparable
-from copyhold.policy.permits.approval.actors import same
+from copyhold.policy.permits.status.actors import same
 from copyhold.policy.platforms import PRESETS
 from copyhold.policy.settings import ControllerSettings
 

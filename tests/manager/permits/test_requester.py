@@ -8,7 +8,7 @@ import pytest
 from copyhold.apis.meta import Manifest
 from copyhold.manager.kube.interfaces import Listing
 from copyhold.manager.permits.webhook.lookups import Lookups
-from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.status.errors import Refused
 from tests.policy.permits.build import permit
 
 LOGIN = {"username": "alice", "groups": ["dev"], "extra": {"oid": ["1"]}}

@@ -24,7 +24,7 @@ from copyhold.manager.client.web.subjects import Subjects
 from copyhold.manager.client.web.viewer import Found
 from copyhold.manager.kube.resources import CONFIG_MAPS
 from copyhold.policy.permits.approval.terms import TOO_LONG
-from copyhold.policy.permits.phases.conditions import with_ready
+from copyhold.policy.permits.status.conditions import with_ready
 from copyhold.policy.state.writes import StoredInventory, plan_write
 from tests.manager.cli.permit.fake_cluster import KEY_ID, NOW, PUBLIC, active, requested
 from tests.support.build import ref

@@ -7,9 +7,10 @@ import pytest
 
 from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.meta import Manifest
-from copyhold.policy.permits.errors import Refused
-from copyhold.policy.permits.phases import lifecycle
-from copyhold.policy.permits.phases.snapshot import Snapshot
+from copyhold.policy.permits.lifecycle import controller_steps, user_steps
+from copyhold.policy.permits.status.errors import Refused
+from copyhold.policy.permits.status.snapshot import Snapshot
+from copyhold.policy.permits.status.transition import Transition
 
 MADE = datetime(2026, 8, 31, 10, tzinfo=UTC)
 NOW = MADE + timedelta(minutes=5)
@@ -73,7 +74,7 @@ def permit(status: Manifest | None = None, **metadata: Any) -> Manifest:
     return made if status is None else made | {"status": status}
 
 
-def ended(stepped: tuple[Manifest, lifecycle.Transition]) -> Manifest:
+def ended(stepped: tuple[Manifest, Transition]) -> Manifest:
     """The status after a step, with an unsigned transition in its audit trail."""
     status, step = stepped
     transition: Manifest = {"type": str(step.type), "actor": step.actor, "reason": step.reason, "message": step.message}
@@ -85,30 +86,30 @@ def ended(stepped: tuple[Manifest, lifecycle.Transition]) -> Manifest:
 
 def created() -> Manifest:
     """The initial status."""
-    return ended(lifecycle.create(permit(), MADE))
+    return ended(controller_steps.create(permit(), MADE))
 
 
 def requested(of: Snapshot | None = None) -> Manifest:
     """The status of a permit that waits for its review."""
-    return ended(lifecycle.await_review(created(), of or snapshot(), MADE))
+    return ended(controller_steps.await_review(created(), of or snapshot(), MADE))
 
 
 def approved(of: Snapshot | None = None, *, when: datetime = NOW) -> Manifest:
     """The status after sue approved."""
-    change = lifecycle.apply_request(permit(requested(of)), {"phase": "Approved"}, SUE, when)
+    change = user_steps.apply_request(permit(requested(of)), {"phase": "Approved"}, SUE, when)
     assert change.step is not None
     return ended((change.status, change.step))
 
 
 def begun(of: Snapshot | None = None, *, when: datetime = NOW) -> Manifest:
     """The status right before the first write."""
-    return ended(lifecycle.begin(approved(of, when=when), when))
+    return ended(controller_steps.begin(approved(of, when=when), when))
 
 
 def active(of: Snapshot | None = None, *, when: datetime = NOW) -> Manifest:
     """The status of an Active permit with one recorded target."""
     item = {"kind": "ConfigMap", "name": "a", "namespace": "solar-prod", "version": "v1", "uid": "x"}
-    return ended(lifecycle.activate(begun(of, when=when) | {"processedItems": [item], "size": 1}, when))
+    return ended(controller_steps.activate(begun(of, when=when) | {"processedItems": [item], "size": 1}, when))
 
 
 def in_phase(phase: Phase | None, of: Snapshot | None = None) -> Manifest:
@@ -129,7 +130,7 @@ def in_phase(phase: Phase | None, of: Snapshot | None = None) -> Manifest:
         case Phase.ACTIVE:
             return active(of)
         case Phase.FAILED:
-            return ended(lifecycle.fail(approved(of), "ResourceApplyFailed", "no", NOW))
+            return ended(controller_steps.fail(approved(of), "ResourceApplyFailed", "no", NOW))
         case Phase.RETRYING:
             return _asked(in_phase(Phase.FAILED, of), "Retrying")
         case Phase.EXPIRED:
@@ -137,7 +138,7 @@ def in_phase(phase: Phase | None, of: Snapshot | None = None) -> Manifest:
 
 
 def _asked(status: Manifest, phase: str) -> Manifest:
-    change = lifecycle.apply_request(permit(status), status | {"phase": phase}, SUE, NOW)
+    change = user_steps.apply_request(permit(status), status | {"phase": phase}, SUE, NOW)
     assert change.step is not None
     return ended((change.status, change.step))
 
@@ -151,5 +152,5 @@ def wish(status: Manifest, phase: str, **review: Any) -> Manifest:
 def refusal(status: Manifest, wanted: Any, actor: Manifest = SUE, now: datetime = NOW, **metadata: Any) -> Refused:
     """The expected refusal of a request."""
     with pytest.raises(Refused) as caught:
-        lifecycle.apply_request(permit(status, **metadata), wanted, actor, now)
+        user_steps.apply_request(permit(status, **metadata), wanted, actor, now)
     return caught.value

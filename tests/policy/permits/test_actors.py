@@ -5,8 +5,8 @@ from typing import Any
 import pytest
 
 from copyhold.apis.meta import Manifest
-from copyhold.policy.permits.approval.actors import SYSTEM, actor_of, requester_of, same
-from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.status.actors import SYSTEM, actor_of, requester_of, same
+from copyhold.policy.permits.status.errors import Refused
 from tests.policy.permits.build import ALICE, permit
 
 

@@ -8,8 +8,8 @@ import pytest
 from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.copyhold.resourcepermit import TRANSITION
 from copyhold.apis.meta import Manifest
-from copyhold.policy.permits.errors import Refused
-from copyhold.policy.permits.phases.annotation import authorize, parse, pending, perform, signed
+from copyhold.policy.permits.lifecycle.annotation import authorize, parse, pending, perform, signed
+from copyhold.policy.permits.status.errors import Refused
 from tests.policy.permits.build import ALICE, NOW, SUE, TOM, at, in_phase, permit, requested, rules, snapshot
 
 

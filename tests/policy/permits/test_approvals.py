@@ -7,7 +7,6 @@ import pytest
 from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Invalid
-from copyhold.policy.permits.approval.actors import SYSTEM
 from copyhold.policy.permits.approval.approvals import (
     check_conditions,
     check_reviewer,
@@ -17,8 +16,9 @@ from copyhold.policy.permits.approval.approvals import (
     recheck,
     required_approvals,
 )
-from copyhold.policy.permits.errors import Refused
-from copyhold.policy.permits.phases.lifecycle import auto_approve
+from copyhold.policy.permits.lifecycle.controller_steps import auto_approve
+from copyhold.policy.permits.status.actors import SYSTEM
+from copyhold.policy.permits.status.errors import Refused
 from tests.policy.permits.build import (
     ALICE,
     BOT,

@@ -9,7 +9,7 @@ from copyhold.apis.meta import Manifest, split_api_version
 from copyhold.manager.apimachinery.crd.structural import from_crd_version
 from copyhold.manager.apimachinery.kinds.openapi import definition
 from copyhold.manager.apimachinery.meta.schema import atomic_fields
-from copyhold.policy.permits.templates.template_warnings import is_unprotected_merge
+from copyhold.policy.permits.templates.warnings import is_unprotected_merge
 from copyhold.policy.rbac.placeholders import UNKNOWN
 
 

@@ -9,10 +9,11 @@ import pytest
 
 from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.meta import Manifest
-from copyhold.policy.permits.audit.trail import append, verify
-from copyhold.policy.permits.errors import Refused
-from copyhold.policy.permits.phases import lifecycle
-from copyhold.policy.permits.phases.schedule import Action, due
+from copyhold.policy.permits.lifecycle import controller_steps, user_steps
+from copyhold.policy.permits.status.errors import Refused
+from copyhold.policy.permits.status.schedule import Action, due
+from copyhold.policy.permits.status.trail import append, verify
+from copyhold.policy.permits.status.transition import Transition
 from tests.policy.permits.build import (
     ALICE,
     MADE,
@@ -38,7 +39,7 @@ def test_approval_is_refused_from_the_deadline_on(minutes: float) -> None:
     refused = refusal(status, wish(status, "Approved"), now=at(minutes))
     assert (refused.code, "approvals.deadline" in refused.message) == (409, True)
     assert due(permit(status), at(minutes)).action == Action.EXPIRE
-    assert lifecycle.apply_request(permit(status), wish(status, "Approved"), SUE, at(59.9)).status["phase"] == "Approved"
+    assert user_steps.apply_request(permit(status), wish(status, "Approved"), SUE, at(59.9)).status["phase"] == "Approved"
 
 
 @pytest.mark.parametrize(
@@ -59,7 +60,7 @@ def test_requester_cannot_approve_with_the_same_name_or_uid(again: Manifest, ref
         refused = refusal(status, wish(status, "Approved"), again)
         assert (refused.code, "asked for this permit" in refused.message) == (403, True)
     else:
-        assert lifecycle.apply_request(permit(status), wish(status, "Approved"), again, at(5)).status["phase"] == "Approved"
+        assert user_steps.apply_request(permit(status), wish(status, "Approved"), again, at(5)).status["phase"] == "Approved"
 
 
 LATER = snapshot(startTime="2026-08-31T12:00:00Z")
@@ -95,7 +96,7 @@ def test_scheduled_permit_starts_in_time_or_never(status: Manifest, now: datetim
 @pytest.mark.parametrize("phase", [phase for phase in Phase if phase != Phase.EXPIRED])
 def test_ending_a_permit_overwrites_no_earlier_record(phase: Phase) -> None:
     before = in_phase(phase)
-    change = lifecycle.apply_request(permit(before), wish(before, "Expired"), TOM, at(10))
+    change = user_steps.apply_request(permit(before), wish(before, "Expired"), TOM, at(10))
     assert change.step is not None
     assert (change.step.actor, change.step.reason) == (TOM, "ExpiredByUser")
     free = {"phase", "conditions", "observedGeneration", "keepUntil"}
@@ -110,12 +111,12 @@ def test_member_of_both_teams_counts_as_one_reviewer() -> None:
     teams = [{"kind": "Group", "name": "a"}, {"kind": "Group", "name": "b"}]
     status = requested(snapshot(approvals(required=2, approvers=teams)))
     both = {"name": "tom", "type": "User", "groups": ["a", "b"]}
-    once = lifecycle.apply_request(permit(status), wish(status, "Approved"), both, at(5)).status
+    once = user_steps.apply_request(permit(status), wish(status, "Approved"), both, at(5)).status
     assert once["phase"] == "Requested"
     for again in (both, both | {"groups": ["b"]}, both | {"uid": "u-tom"}):
         assert "has approved already" in refusal(once, wish(once, "Approved"), again, at(6)).message
     other = {"name": "sue", "type": "User", "groups": ["b"]}
-    assert lifecycle.apply_request(permit(once), wish(once, "Approved"), other, at(6)).status["phase"] == "Approved"
+    assert user_steps.apply_request(permit(once), wish(once, "Approved"), other, at(6)).status["phase"] == "Approved"
 
 
 @dataclass
@@ -143,7 +144,7 @@ def signed(key: str, text: bytes, signature: str) -> bool:
     return (key, signature) == sign(text)
 
 
-Decide = Callable[[Manifest], tuple[Manifest, lifecycle.Transition] | None]
+Decide = Callable[[Manifest], tuple[Manifest, Transition] | None]
 """Maps the stored status to the next one, or to None if there is nothing to do."""
 
 
@@ -165,9 +166,9 @@ def party(store: Store, decide: Decide, now: datetime) -> Generator[None, None, 
 def user(phase: str, actor: Manifest, now: datetime) -> Decide:
     """A user who requests a phase, and gives up after a refusal."""
 
-    def decide(status: Manifest) -> tuple[Manifest, lifecycle.Transition] | None:
+    def decide(status: Manifest) -> tuple[Manifest, Transition] | None:
         try:
-            change = lifecycle.apply_request(permit(status), wish(status, phase), actor, now)
+            change = user_steps.apply_request(permit(status), wish(status, phase), actor, now)
         except Refused:
             return None
         return None if change.step is None else (change.status, change.step)
@@ -178,9 +179,9 @@ def user(phase: str, actor: Manifest, now: datetime) -> Decide:
 def manager(now: datetime) -> Decide:
     """The controller, which expires the permit when that is due."""
 
-    def decide(status: Manifest) -> tuple[Manifest, lifecycle.Transition] | None:
+    def decide(status: Manifest) -> tuple[Manifest, Transition] | None:
         found = due(permit(status), now)
-        return lifecycle.expire(status, found.reason, now) if found.action == Action.EXPIRE else None
+        return controller_steps.expire(status, found.reason, now) if found.action == Action.EXPIRE else None
 
     return decide
 
@@ -188,11 +189,11 @@ def manager(now: datetime) -> Decide:
 def review() -> Manifest:
     """A status with an audit trail that waits for its review, with a deadline of one hour."""
     of = snapshot(approvals(deadline="1h"))
-    first = append(*_apart(lifecycle.create(permit(), MADE)), MADE, sign)
-    return append(*_apart(lifecycle.await_review(first, of, MADE)), MADE, sign)
+    first = append(*_apart(controller_steps.create(permit(), MADE)), MADE, sign)
+    return append(*_apart(controller_steps.await_review(first, of, MADE)), MADE, sign)
 
 
-def _apart(stepped: tuple[Manifest, lifecycle.Transition]) -> tuple[Manifest, str, lifecycle.Transition]:
+def _apart(stepped: tuple[Manifest, Transition]) -> tuple[Manifest, str, Transition]:
     return stepped[0], UID, stepped[1]
 
 

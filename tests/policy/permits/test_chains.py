@@ -4,7 +4,7 @@ import pytest
 
 from copyhold.apis.copyhold.resourcepermit import KIND
 from copyhold.apis.kind import Parent
-from copyhold.policy.permits.succession import in_one_chain
+from copyhold.policy.permits.activation.succession import in_one_chain
 
 END, LATER = "2026-01-01T01:00:00Z", "2026-01-01T02:00:00Z"
 

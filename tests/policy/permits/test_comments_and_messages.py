@@ -6,8 +6,8 @@ from pydantic import ValidationError
 from copyhold.apis.copyhold.permittemplate import Approvals
 from copyhold.policy.permits.approval.approvable import check_new
 from copyhold.policy.permits.approval.terms import objection
-from copyhold.policy.permits.errors import Refused
-from copyhold.policy.permits.phases import lifecycle
+from copyhold.policy.permits.lifecycle import controller_steps, user_steps
+from copyhold.policy.permits.status.errors import Refused
 from tests.policy.permits.build import NOW, SUE, TOM, approved, created, permit, refusal, requested, rules, snapshot, wish
 
 STRICT = {"approvals": rules(requireComment=True)}
@@ -20,25 +20,25 @@ def test_each_reviewer_needs_a_visible_comment(comment):
     status = requested(snapshot(rules(requireComment=True, required=2)))
     for reviewer in (SUE, TOM):
         assert "status.review.message" in refusal(status, wish(status, "Approved", message=comment), reviewer).message
-        status = lifecycle.apply_request(permit(status), wish(status, "Approved", message="agreed"), reviewer, NOW).status
+        status = user_steps.apply_request(permit(status), wish(status, "Approved", message="agreed"), reviewer, NOW).status
     assert status["phase"] == "Approved"
 
 
 def test_a_template_that_begins_to_require_a_comment_applies_at_once():
     with pytest.raises(Refused, match="requires a comment"):
-        lifecycle.apply_request(permit(requested()), {"phase": "Approved"}, SUE, NOW, STRICT)
+        user_steps.apply_request(permit(requested()), {"phase": "Approved"}, SUE, NOW, STRICT)
     assert "requires a comment" in objection(permit(approved()), STRICT)
 
 
 @pytest.mark.parametrize("phase", ["Denied", "Expired"])
 def test_refusing_access_needs_no_comment(phase):
     status = requested(snapshot(STRICT["approvals"]))
-    assert lifecycle.apply_request(permit(status), {"phase": phase}, SUE, NOW).status["phase"] == phase
+    assert user_steps.apply_request(permit(status), {"phase": phase}, SUE, NOW).status["phase"] == phase
 
 
 def test_an_automatic_approval_needs_no_comment():
     automatic = rules(requireComment=True, autoIf="true")
-    status, _ = lifecycle.auto_approve(created(), snapshot(automatic), NOW)
+    status, _ = controller_steps.auto_approve(created(), snapshot(automatic), NOW)
     assert not objection(permit(status), {"approvals": automatic})
 
 

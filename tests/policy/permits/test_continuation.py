@@ -3,7 +3,7 @@
 import pytest
 
 from copyhold.apis.meta import RBAC
-from copyhold.policy.permits.continuation import is_still_rendered
+from copyhold.policy.permits.request.continuation import is_still_rendered
 from tests.support.api import ref
 
 

@@ -12,10 +12,11 @@ from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.meta import Manifest
 from copyhold.policy.kube.conditions import ready_of
 from copyhold.policy.kube.timestamps import LATEST, parse_time
-from copyhold.policy.permits.approval.actors import SYSTEM
-from copyhold.policy.permits.errors import Refused
-from copyhold.policy.permits.phases import lifecycle
-from copyhold.policy.permits.phases.conditions import READY_BY_PHASE
+from copyhold.policy.permits.lifecycle import controller_steps
+from copyhold.policy.permits.status.actors import SYSTEM
+from copyhold.policy.permits.status.conditions import READY_BY_PHASE
+from copyhold.policy.permits.status.errors import Refused
+from copyhold.policy.permits.status.transition import Transition
 from tests.policy.permits.build import (
     ALICE,
     NOW,
@@ -36,31 +37,35 @@ from tests.policy.permits.build import (
 PHASES: tuple[Phase | None, ...] = (None, *Phase)
 CHANGED = snapshot(grants=[SECRETS])
 
-Stepped = tuple[Manifest, lifecycle.Transition]
+Stepped = tuple[Manifest, Transition]
 
 STEPS: dict[str, tuple[Callable[[Manifest], Stepped], dict[Phase | None, Phase], str]] = {
-    "created": (lambda s: lifecycle.create(permit(s), NOW), {None: Phase.CREATED}, "CreatedByUser"),
-    "prepared": (lambda s: lifecycle.await_review(s, snapshot(), NOW), {Phase.CREATED: Phase.REQUESTED}, "PendingReview"),
-    "auto_approved": (lambda s: lifecycle.auto_approve(s, snapshot(), NOW), {Phase.CREATED: Phase.APPROVED}, "ApprovedBySystem"),
+    "created": (lambda s: controller_steps.create(permit(s), NOW), {None: Phase.CREATED}, "CreatedByUser"),
+    "prepared": (lambda s: controller_steps.await_review(s, snapshot(), NOW), {Phase.CREATED: Phase.REQUESTED}, "PendingReview"),
+    "auto_approved": (
+        lambda s: controller_steps.auto_approve(s, snapshot(), NOW),
+        {Phase.CREATED: Phase.APPROVED},
+        "ApprovedBySystem",
+    ),
     "failed": (
-        lambda s: lifecycle.fail(s, "ResourceDryRunFailed", "no", NOW, snapshot()),
+        lambda s: controller_steps.fail(s, "ResourceDryRunFailed", "no", NOW, snapshot()),
         {Phase.CREATED: Phase.FAILED, Phase.RETRYING: Phase.FAILED, Phase.APPROVED: Phase.FAILED},
         "ResourceDryRunFailed",
     ),
-    "retried": (lambda s: lifecycle.retry(s, NOW), {Phase.RETRYING: Phase.APPROVED}, "RetrySucceeded"),
-    "begun": (lambda s: lifecycle.begin(s, NOW), {Phase.APPROVED: Phase.APPROVED}, "ActivationBegun"),
+    "retried": (lambda s: controller_steps.retry(s, NOW), {Phase.RETRYING: Phase.APPROVED}, "RetrySucceeded"),
+    "begun": (lambda s: controller_steps.begin(s, NOW), {Phase.APPROVED: Phase.APPROVED}, "ActivationBegun"),
     "activated": (
-        lambda s: lifecycle.activate(s | {"active": {"from": "2026-08-31T10:05:00Z"}}, NOW),
+        lambda s: controller_steps.activate(s | {"active": {"from": "2026-08-31T10:05:00Z"}}, NOW),
         {Phase.APPROVED: Phase.ACTIVE},
         "ActivatedBySystem",
     ),
     "sent_back": (
-        lambda s: lifecycle.send_back(s, "GrantsChanged", "more", CHANGED, NOW),
+        lambda s: controller_steps.send_back(s, "GrantsChanged", "more", CHANGED, NOW),
         {Phase.APPROVED: Phase.REQUESTED},
         "GrantsChanged",
     ),
     "expired": (
-        lambda s: lifecycle.expire(s, "ExpiredBySystem", NOW),
+        lambda s: controller_steps.expire(s, "ExpiredBySystem", NOW),
         {phase: Phase.EXPIRED for phase in PHASES if phase != Phase.EXPIRED},
         "ExpiredBySystem",
     ),
@@ -88,7 +93,7 @@ def test_every_phase_sets_its_own_ready_condition(phase: Phase) -> None:
 
 
 def test_permit_that_cannot_be_prepared_stays_created_and_reports_why() -> None:
-    status = lifecycle.block(created(), "TemplateRenderingFailed", "params.user: is undefined", at(9))
+    status = controller_steps.block(created(), "TemplateRenderingFailed", "params.user: is undefined", at(9))
     assert (status["phase"], status["transitions"]) == ("Created", created()["transitions"])
     assert ready_of(status) == {
         "type": "Ready",
@@ -99,25 +104,25 @@ def test_permit_that_cannot_be_prepared_stays_created_and_reports_why() -> None:
         "lastTransitionTime": "2026-08-31T10:00:00Z",
     }
     with pytest.raises(ValueError, match="Requested"):
-        lifecycle.block(requested(), "TemplateRenderingFailed", "", NOW)
+        controller_steps.block(requested(), "TemplateRenderingFailed", "", NOW)
 
 
 def test_conditions_of_other_writers_are_kept() -> None:
     other = {"type": "Audited", "status": "True", "reason": "Seen", "message": "", "lastTransitionTime": "2026-08-31T10:00:00Z"}
     status = created()
-    changed, _ = lifecycle.await_review(status | {"conditions": [other, *status["conditions"]]}, snapshot(), NOW)
+    changed, _ = controller_steps.await_review(status | {"conditions": [other, *status["conditions"]]}, snapshot(), NOW)
     assert [each["type"] for each in changed["conditions"]] == ["Ready", "Audited"]
 
 
 def test_a_long_message_is_cut() -> None:
-    assert len(ready_of(lifecycle.block(created(), "TemplateRenderingFailed", "x" * 9000, NOW))["message"]) == 4096
+    assert len(ready_of(controller_steps.block(created(), "TemplateRenderingFailed", "x" * 9000, NOW))["message"]) == 4096
 
 
 def test_permit_that_bypassed_admission_has_no_requester() -> None:
     bare = permit()
     bare["spec"].pop("requester")
     with pytest.raises(Refused, match=r"spec\.requester"):
-        lifecycle.create(bare, NOW)
+        controller_steps.create(bare, NOW)
 
 
 def test_the_snapshot_is_stored_under_its_digest() -> None:
@@ -128,7 +133,7 @@ def test_the_snapshot_is_stored_under_its_digest() -> None:
 
 
 def test_an_automatic_approval_is_recorded_like_any_other() -> None:
-    status, step = lifecycle.auto_approve(created(), snapshot(rules(auto=True)), NOW)
+    status, step = controller_steps.auto_approve(created(), snapshot(rules(auto=True)), NOW)
     assert step.message == "Auto Approved"
     review = status["review"]
     assert (review["verdict"], review["reviewer"], review["message"]) == ("Approved", SYSTEM, "Auto Approved")
@@ -148,7 +153,7 @@ def test_an_automatic_approval_is_recorded_like_any_other() -> None:
     ],
 )
 def test_failure_records_the_phase_after_a_retry(status: Manifest, stage: str, back: str) -> None:
-    changed, step = lifecycle.fail(status, "ResourceApplyFailed", "no", NOW, snapshot())
+    changed, step = controller_steps.fail(status, "ResourceApplyFailed", "no", NOW, snapshot())
     assert changed["failure"] == {"stage": stage, "retryPhase": back, "reason": "ResourceApplyFailed", "message": "no"}
     assert (step.reason, step.message, "active" in changed, "keepUntil" in changed) == ("ResourceApplyFailed", "no", False, False)
     condition = ready_of(changed)
@@ -161,30 +166,30 @@ def test_failure_records_the_phase_after_a_retry(status: Manifest, stage: str, b
 
 def test_automatic_approval_with_a_failed_dry_run_is_retried_to_approved() -> None:
     auto = snapshot(rules(auto=True))
-    failed, _ = lifecycle.fail(created(), "ResourceDryRunFailed", "no", NOW, auto)
+    failed, _ = controller_steps.fail(created(), "ResourceDryRunFailed", "no", NOW, auto)
     assert failed["failure"]["retryPhase"] == "Approved"
-    status, step = lifecycle.retry(failed | {"phase": "Retrying"}, at(9))
+    status, step = controller_steps.retry(failed | {"phase": "Retrying"}, at(9))
     assert (status["phase"], step.type, step.reason) == ("Approved", Phase.APPROVED, "RetrySucceeded")
     assert (status["review"]["reviewer"], "failure" in status) == (SYSTEM, False)
 
 
 def test_retry_of_the_dry_run_leads_to_a_review_of_the_new_result() -> None:
-    failed, _ = lifecycle.fail(created(), "ResourceDryRunFailed", "no", NOW, snapshot())
-    status, _ = lifecycle.retry(failed | {"phase": "Retrying"}, at(9), CHANGED)
+    failed, _ = controller_steps.fail(created(), "ResourceDryRunFailed", "no", NOW, snapshot())
+    status, _ = controller_steps.retry(failed | {"phase": "Retrying"}, at(9), CHANGED)
     assert (status["phase"], status["grants"], status["request"]["digest"]) == ("Requested", [SECRETS], CHANGED.digest)
-    again, _ = lifecycle.fail(failed | {"phase": "Retrying"}, "ResourceDryRunFailed", "still no", at(9))
+    again, _ = controller_steps.fail(failed | {"phase": "Retrying"}, "ResourceDryRunFailed", "still no", at(9))
     assert (again["failure"]["stage"], again["failure"]["message"]) == ("Preflight", "still no")
 
 
 def test_a_retry_of_the_activation_keeps_the_approvals() -> None:
     before = in_phase(Phase.RETRYING)
-    status, _ = lifecycle.retry(before, at(9))
+    status, _ = controller_steps.retry(before, at(9))
     assert (status["review"], status["request"]) == (before["review"], before["request"])
 
 
 def test_permit_returned_to_review_needs_new_approvals() -> None:
     before = approved()
-    status, step = lifecycle.send_back(before, "GrantsChanged", "secrets", CHANGED, NOW)
+    status, step = controller_steps.send_back(before, "GrantsChanged", "secrets", CHANGED, NOW)
     assert (status["review"], status["request"]["digest"]) == ({"verdict": "Pending"}, CHANGED.digest)
     assert (step.reason, step.message, before["review"]["verdict"]) == ("GrantsChanged", "secrets", "Approved")
 
@@ -206,11 +211,11 @@ def test_permit_returned_to_review_needs_new_approvals() -> None:
     ],
 )
 def test_end_time_is_stored_before_the_first_write(changes: dict[str, Any], until: str | None, kept: str | None) -> None:
-    status, step = lifecycle.begin(approved(snapshot(**changes)), NOW.replace(microsecond=900_000))
+    status, step = controller_steps.begin(approved(snapshot(**changes)), NOW.replace(microsecond=900_000))
     expected = {"from": "2026-08-31T10:05:00Z"} | ({"until": until} if until else {})
     assert (status["active"], status.get("keepUntil"), step.until) == (expected, kept, until or "")
     assert (status["phase"], step.type) == ("Approved", Phase.APPROVED)
-    active_, last = lifecycle.activate(status, at(7))
+    active_, last = controller_steps.activate(status, at(7))
     assert (active_["active"], last.until) == (expected, until or ""), (
         "the duration of the writes must not change the active period"
     )
@@ -219,9 +224,9 @@ def test_end_time_is_stored_before_the_first_write(changes: dict[str, Any], unti
 def test_a_permit_begins_once_and_is_active_only_after_that() -> None:
     """After a crash in between, the controller continues with the end time that it has already stored."""
     with pytest.raises(ValueError, match="begun already"):
-        lifecycle.begin(begun(), at(9))
+        controller_steps.begin(begun(), at(9))
     with pytest.raises(ValueError, match="has not begun"):
-        lifecycle.activate(approved(), NOW)
+        controller_steps.activate(approved(), NOW)
 
 
 @pytest.mark.parametrize(
@@ -237,7 +242,7 @@ def test_a_permit_begins_once_and_is_active_only_after_that() -> None:
     ],
 )
 def test_retention_counts_from_the_stored_end_time(status: Manifest, kept: str | None) -> None:
-    changed, _ = lifecycle.expire(status, "ExpiredBySystem", at(60))
+    changed, _ = controller_steps.expire(status, "ExpiredBySystem", at(60))
     assert changed.get("keepUntil") == kept
     assert {field: changed.get(field) for field in ("review", "request", "active")} == {
         field: status.get(field) for field in ("review", "request", "active")
@@ -250,7 +255,7 @@ def test_retention_counts_from_the_stored_end_time(status: Manifest, kept: str |
     now=st.datetimes(NOW.replace(tzinfo=None), datetime(9999, 12, 31, 23)).map(lambda time: time.replace(tzinfo=NOW.tzinfo)),
 )
 def test_access_never_exceeds_the_maximum_of_the_template(duration: str | None, longest: str, now: datetime) -> None:
-    status, step = lifecycle.begin(approved(snapshot(duration=duration, maxDuration=longest)), now)
+    status, step = controller_steps.begin(approved(snapshot(duration=duration, maxDuration=longest)), now)
     until, most = parse_time(status["active"]["until"]), {"2s": 2, "8h": 28_800, "1w": 604_800}[longest]
     assert (until - now).total_seconds() <= most
     assert until <= LATEST
@@ -262,11 +267,11 @@ def test_the_snapshot_changes_only_with_a_render(names: list[str]) -> None:
     status = approved()
     snapshot_ = {field: status[field] for field in ("request", "preview", "grants", "roles")}
     takes: dict[str, Callable[[Manifest], Stepped]] = {
-        "begun": lambda s: lifecycle.begin(s, NOW),
-        "activated": lambda s: lifecycle.activate(s, NOW),
-        "failed": lambda s: lifecycle.fail(s, "ResourceApplyFailed", "no", NOW),
-        "expired": lambda s: lifecycle.expire(s, "ExpiredBySystem", NOW),
-        "retried": lambda s: lifecycle.retry(s | {"phase": "Retrying"}, NOW),
+        "begun": lambda s: controller_steps.begin(s, NOW),
+        "activated": lambda s: controller_steps.activate(s, NOW),
+        "failed": lambda s: controller_steps.fail(s, "ResourceApplyFailed", "no", NOW),
+        "expired": lambda s: controller_steps.expire(s, "ExpiredBySystem", NOW),
+        "retried": lambda s: controller_steps.retry(s | {"phase": "Retrying"}, NOW),
     }
     for name in names:
         try:

@@ -6,8 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from copyhold.policy.permits.approval.digest import digest
-from copyhold.policy.permits.phases.snapshot import Snapshot
+from copyhold.policy.permits.status.snapshot import Snapshot, digest
 from tests.policy.permits.build import PODS, SECRETS, request, requested, snapshot
 
 JSON = st.recursive(

@@ -3,7 +3,7 @@
 import pytest
 
 from copyhold.apis.meta import RBAC, Key
-from copyhold.policy.permits.revocation.emptying import finalizer_patch
+from copyhold.policy.permits.end.emptying import finalizer_patch
 
 KEPT = {"deletionTimestamp": "2026-01-01T00:00:00Z", "finalizers": ["example.com/keep"]}
 

@@ -6,16 +6,16 @@ import pytest
 
 from copyhold.policy.kube.timestamps import format_time, parse_time
 from copyhold.policy.permits.audit.ending import Ending, ending_of
-from copyhold.policy.permits.audit.period import period_of
-from copyhold.policy.permits.phases import manager_steps
-from copyhold.policy.permits.phases.transition import Transition
-from copyhold.policy.permits.reasons import TransitionReason
+from copyhold.policy.permits.lifecycle import controller_steps
+from copyhold.policy.permits.status.period import period_of
+from copyhold.policy.permits.status.reasons import TransitionReason
+from copyhold.policy.permits.status.transition import Transition
 from tests.manager.permits.lifecycle import ALICE, BOB, Life
 
 
 def by_controller(life: Life, reason: str) -> Life:
     """The permit after the controller has ended it."""
-    return life.take(manager_steps.expire(life.status, reason, life.now))
+    return life.take(controller_steps.expire(life.status, reason, life.now))
 
 
 @pytest.mark.parametrize(

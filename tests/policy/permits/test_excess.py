@@ -10,12 +10,12 @@ from copyhold.apis.meta import MANAGED, ORIGIN_PREFIX, RBAC, Key
 from copyhold.policy.findings.collect import findings
 from copyhold.policy.findings.permits import Remains
 from copyhold.policy.permits.audit.excess import excess_of
-from copyhold.policy.permits.audit.period import period_of
-from copyhold.policy.permits.phases.manager_steps import retain
-from copyhold.policy.permits.phases.schedule import with_active
-from copyhold.policy.permits.revocation.outcome import last_entry, overdue_entry
-from copyhold.policy.permits.revocation.remains import Query, remaining, search_result
-from copyhold.policy.permits.revocation.sessions import session_warning
+from copyhold.policy.permits.end.outcome import last_entry, overdue_entry
+from copyhold.policy.permits.end.remains import Query, remaining, search_result
+from copyhold.policy.permits.end.sessions import session_warning
+from copyhold.policy.permits.lifecycle.controller_steps import retain
+from copyhold.policy.permits.status.fields import with_active
+from copyhold.policy.permits.status.period import period_of
 from copyhold.policy.ssa.origin import origin_value
 from tests.manager.permits.lifecycle import BOB, Life
 from tests.support.permit.excess import left_behind, widened

@@ -2,7 +2,7 @@
 
 import pytest
 
-from copyhold.policy.permits.phases.extension import data_keys
+from copyhold.policy.permits.request.extension import data_keys
 from tests.support.api import ref
 
 ONCE = {"condition": "object == null"}

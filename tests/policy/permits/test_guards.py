@@ -9,13 +9,14 @@ from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.meta import FINALIZER, Manifest
 from copyhold.policy.permits.approval.approvable import check_approvable, check_reason
 from copyhold.policy.permits.approval.approvals import met, recheck
-from copyhold.policy.permits.audit.trail import seal_text
-from copyhold.policy.permits.errors import Refused
+from copyhold.policy.permits.lifecycle.controller_steps import begin, expire
+from copyhold.policy.permits.lifecycle.user_steps import apply_request
 from copyhold.policy.permits.permissions.grantees import is_grantee
-from copyhold.policy.permits.phases.extension import ended_early, ends_with, start_of
-from copyhold.policy.permits.phases.lifecycle import apply_request, begin, expire
-from copyhold.policy.permits.phases.restore import arrives_as_copy, is_copy
-from copyhold.policy.permits.phases.snapshot import Snapshot
+from copyhold.policy.permits.request.extension import ended_early, ends_with, start_of
+from copyhold.policy.permits.request.restore import arrives_as_copy, is_copy
+from copyhold.policy.permits.status.errors import Refused
+from copyhold.policy.permits.status.snapshot import Snapshot
+from copyhold.policy.permits.status.trail import seal_text
 from tests.policy.permits.build import (
     BOT,
     NOW,

@@ -2,8 +2,8 @@
 
 import pytest
 
-from copyhold.policy.permits.approval.actors import actor_of, may_be_same, same, why_same
-from copyhold.policy.permits.revocation.offboarding import permits_of
+from copyhold.policy.permits.end.offboarding import permits_of
+from copyhold.policy.permits.status.actors import actor_of, may_be_same, same, why_same
 from copyhold.policy.platforms import NO_PRESET, PRESETS
 
 EKS = PRESETS["eks"]

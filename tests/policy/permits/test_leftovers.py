@@ -9,7 +9,7 @@ from copyhold.apis.intent import Deletion
 from copyhold.apis.meta import RBAC, Key, Manifest
 from copyhold.apis.reasons import Reason
 from copyhold.policy.kube.velero import EXCLUDE_LABEL, RESTORE_LABEL
-from copyhold.policy.permits.revocation.leftovers import (
+from copyhold.policy.permits.end.leftovers import (
     UNKNOWN_FIELDS,
     UNKNOWN_POLICY,
     awaits_entries,

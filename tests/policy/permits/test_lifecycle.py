@@ -10,9 +10,10 @@ from hypothesis import strategies as st
 
 from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.meta import Manifest
-from copyhold.policy.permits.approval.actors import SYSTEM
-from copyhold.policy.permits.errors import Refused
-from copyhold.policy.permits.phases.lifecycle import TRANSITIONS, StatusChange, apply_request
+from copyhold.policy.permits.lifecycle.user_steps import TRANSITIONS, apply_request
+from copyhold.policy.permits.status.actors import SYSTEM
+from copyhold.policy.permits.status.errors import Refused
+from copyhold.policy.permits.status.transition import StatusChange
 from tests.policy.permits.build import (
     ALICE,
     BOT,

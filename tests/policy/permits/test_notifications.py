@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.audit.summary import length_of, summarize
 from copyhold.policy.permits.notifications import delivery
 from copyhold.policy.permits.notifications.delivery import (
     DeliveryResult,
@@ -17,7 +18,6 @@ from copyhold.policy.permits.notifications.delivery import (
     retry_after,
     sending_order,
 )
-from copyhold.policy.permits.notifications.summary import length_of, summarize
 from tests.manager.permits.lifecycle import BOB, GRANT, START, Life
 
 

@@ -6,7 +6,7 @@ import pytest
 
 from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.meta import Manifest
-from copyhold.policy.permits.revocation.offboarding import in_ending_order, may_reach_anybody, other_grants, permits_of
+from copyhold.policy.permits.end.offboarding import in_ending_order, may_reach_anybody, other_grants, permits_of
 from tests.policy.permits.build import ALICE, PODS, SUE
 from tests.support.permit.overlap import one
 

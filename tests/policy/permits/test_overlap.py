@@ -4,7 +4,7 @@ import pytest
 
 from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.meta import Manifest
-from copyhold.policy.permits.permissions.overlap import overlap_warnings
+from copyhold.policy.permits.request.overlap import overlap_warnings
 from tests.policy.permits.build import ALICE, NOW, PODS, SECRETS, SUE, in_phase, permit, snapshot
 from tests.support.permit.overlap import one
 

@@ -7,8 +7,7 @@ from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Unavailable
 from copyhold.policy.kube.timestamps import format_time
-from copyhold.policy.permits.phases.manager_steps import expire
-from copyhold.policy.permits.revocation.records import (
+from copyhold.policy.permits.audit.records import (
     TENANT_LIMIT,
     Usage,
     exceeded_limit,
@@ -17,6 +16,7 @@ from copyhold.policy.permits.revocation.records import (
     usage_of,
     with_failure,
 )
+from copyhold.policy.permits.lifecycle.controller_steps import expire
 from tests.policy.permits.build import active, at, ended, permit, requested
 
 

@@ -6,11 +6,8 @@ import pytest
 
 from copyhold.apis.meta import Manifest
 from copyhold.policy.kube.timestamps import format_time, parse_time
-from copyhold.policy.permits.phases.extension import ended_early
-from copyhold.policy.permits.phases.manager_steps import retain
-from copyhold.policy.permits.phases.schedule import with_active
-from copyhold.policy.permits.revocation.outcome import announceable, is_open, last_entry
-from copyhold.policy.permits.revocation.remains import (
+from copyhold.policy.permits.end.outcome import announceable, is_open, last_entry
+from copyhold.policy.permits.end.remains import (
     Query,
     due_queries,
     queries,
@@ -19,6 +16,9 @@ from copyhold.policy.permits.revocation.remains import (
     search_result,
     with_search,
 )
+from copyhold.policy.permits.lifecycle.controller_steps import retain
+from copyhold.policy.permits.request.extension import ended_early
+from copyhold.policy.permits.status.fields import with_active
 from tests.manager.permits.lifecycle import BOB, GRANT, Life
 
 OLD, NEW = "2026-03-01T11:00:00Z", "2026-03-01T12:10:00Z"

@@ -10,7 +10,7 @@ from copyhold.policy.permits.notifications.formats import Format
 from copyhold.policy.permits.notifications.notification import Notification
 from copyhold.policy.permits.notifications.reminders import Reminder, continued_by, due_reminder
 from copyhold.policy.permits.notifications.subscription import parse_subscription
-from copyhold.policy.permits.phases.conditions import with_ready
+from copyhold.policy.permits.status.conditions import with_ready
 from tests.manager.permits.lifecycle import BOB, START, Life
 from tests.support.permit.chat import expire, notification, send_back, text
 

@@ -3,7 +3,7 @@
 import pytest
 
 from copyhold.apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, Manifest
-from copyhold.policy.permits.approval.requester import Standing, binders_of, bindings_of
+from copyhold.policy.permits.request.requester import Standing, binders_of, bindings_of
 from copyhold.policy.ssa.origin import PERMIT_MANAGER
 from tests.policy.permits.build import ALICE, BOT, UID
 

@@ -6,8 +6,8 @@ import pytest
 
 from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.meta import Manifest
-from copyhold.policy.permits.errors import Refused
-from copyhold.policy.permits.phases.lifecycle import apply_request
+from copyhold.policy.permits.lifecycle.user_steps import apply_request
+from copyhold.policy.permits.status.errors import Refused
 from tests.policy.permits.build import ALICE, BOT, NOW, SECRETS, SUE, TOM, at, permit, refusal, requested, rules, snapshot, wish
 
 # A review.

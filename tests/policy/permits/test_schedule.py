@@ -10,9 +10,9 @@ from hypothesis import strategies as st
 from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.meta import Manifest
 from copyhold.policy.kube.timestamps import LATEST, format_time, parse_time
-from copyhold.policy.permits.phases.lifecycle import expire, fail
-from copyhold.policy.permits.phases.schedule import Action, Due, due, ending, kept_until, seconds_left, standby_delay
-from copyhold.policy.permits.phases.snapshot import Snapshot
+from copyhold.policy.permits.lifecycle.controller_steps import expire, fail
+from copyhold.policy.permits.status.schedule import Action, Due, due, ending, kept_until, seconds_left, standby_delay
+from copyhold.policy.permits.status.snapshot import Snapshot
 from copyhold.policy.upgrade.permits import is_kept_denial
 from tests.policy.permits.build import MADE, NOW, TOM, active, approved, at, begun, in_phase, permit, requested, rules, snapshot
 

@@ -8,7 +8,7 @@ import pytest
 from copyhold.apis.copyhold.resourcepermit import KIND
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Key
-from copyhold.policy.permits.succession import continues_exception, extends, is_starting_follow_up, succeeds
+from copyhold.policy.permits.activation.succession import continues_exception, extends, is_starting_follow_up, succeeds
 
 NOW = datetime(2026, 3, 1, 12, tzinfo=UTC)
 

@@ -11,15 +11,15 @@ from copyhold.manager.permits.controller.events import notice
 from copyhold.policy.findings.collect import findings
 from copyhold.policy.findings.finding import Urgency
 from copyhold.policy.permits.audit.activity import granted_by
-from copyhold.policy.permits.audit.period import period_of
+from copyhold.policy.permits.lifecycle.controller_steps import supersede
 from copyhold.policy.permits.notifications.chat import calls_group
 from copyhold.policy.permits.notifications.formats import Format
 from copyhold.policy.permits.notifications.notification import Event
 from copyhold.policy.permits.notifications.reminders import anchor_of
 from copyhold.policy.permits.notifications.subscription import parse_subscription
-from copyhold.policy.permits.phases.conditions import with_ready
-from copyhold.policy.permits.phases.extension import start_of
-from copyhold.policy.permits.phases.manager_steps import supersede
+from copyhold.policy.permits.request.extension import start_of
+from copyhold.policy.permits.status.conditions import with_ready
+from copyhold.policy.permits.status.period import period_of
 from tests.manager.permits.lifecycle import BOB, Life
 from tests.support.permit.chat import notification, text
 

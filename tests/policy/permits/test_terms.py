@@ -6,9 +6,9 @@ from copyhold.apis.meta import Manifest
 from copyhold.policy.kube.conditions import ready_of
 from copyhold.policy.permits.approval.approvals import check_conditions, recheck
 from copyhold.policy.permits.approval.terms import check_automatic, check_start, objection, start_objection
-from copyhold.policy.permits.errors import Refused
-from copyhold.policy.permits.phases import lifecycle
-from copyhold.policy.permits.phases.waiting import while_waiting
+from copyhold.policy.permits.approval.waiting import while_waiting
+from copyhold.policy.permits.lifecycle import controller_steps, user_steps
+from copyhold.policy.permits.status.errors import Refused
 from tests.policy.permits.build import (
     ALICE,
     BOT,
@@ -43,7 +43,7 @@ def spec(maximum: str | None = "8h", **approvals: object) -> Manifest:
 
 def approve(status: Manifest, reviewer: Manifest, template: Manifest, **request: str) -> Manifest:
     """The status after an approval."""
-    change = lifecycle.apply_request(permit(status), {"phase": "Approved", "request": request}, reviewer, NOW, template)
+    change = user_steps.apply_request(permit(status), {"phase": "Approved", "request": request}, reviewer, NOW, template)
     return ended((change.status, change.step))
 
 
@@ -147,7 +147,7 @@ def test_a_booked_permit_is_compared_with_the_present_template(present: Manifest
 
 @pytest.mark.parametrize(("present", "stands"), [(spec(auto=True), True), (spec(autoIf="true"), True), (spec(), False)])
 def test_automatic_approval_needs_a_template_that_still_allows_it(present: Manifest, stands: bool) -> None:
-    status = ended(lifecycle.auto_approve(created(), snapshot(rules(auto=True), startTime="2027-08-31T10:00:00Z"), MADE))
+    status = ended(controller_steps.auto_approve(created(), snapshot(rules(auto=True), startTime="2027-08-31T10:00:00Z"), MADE))
     assert (objection(permit(status), present) == "") == stands
 
 
@@ -205,7 +205,7 @@ def test_a_template_approves_automatically(approvals: Manifest, changes: Manifes
             check_automatic(permit(rendered.into(created())), at(hours=hours))
     else:
         check_automatic(permit(rendered.into(created())), at(hours=hours))
-        recheck(permit(ended(lifecycle.auto_approve(created(), rendered, at(hours=hours)))))
+        recheck(permit(ended(controller_steps.auto_approve(created(), rendered, at(hours=hours)))))
 
 
 @pytest.mark.parametrize(("text", "says"), [("1", "boolean"), ("'a' in reviewer.groups", "reviewer"), ("x(", "does not compile")])
@@ -217,5 +217,5 @@ def test_an_invalid_auto_if_names_the_field(text: str, says: str) -> None:
 
 @pytest.mark.parametrize(("hours", "stands"), [(13, True), (23, False)])
 def test_an_automatic_approval_must_hold_at_a_delayed_start(hours: int, stands: bool) -> None:
-    status = ended(lifecycle.auto_approve(created(), snapshot(rules(autoIf=AT_NIGHT)), at(hours=12)))
+    status = ended(controller_steps.auto_approve(created(), snapshot(rules(autoIf=AT_NIGHT)), at(hours=12)))
     assert (start_objection(permit(status), spec(autoIf=AT_NIGHT), at(hours=hours)) == "") == stands

@@ -15,8 +15,8 @@ from hypothesis import strategies as st
 from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.meta import Manifest
 from copyhold.policy.kube.canonical import canonical
-from copyhold.policy.permits.audit.trail import Flaw, append, hash_of, head, seal_text, seal_texts, verify
-from copyhold.policy.permits.phases.transition import Transition
+from copyhold.policy.permits.status.trail import Flaw, append, hash_of, head, seal_text, seal_texts, verify
+from copyhold.policy.permits.status.transition import Transition
 
 UID = "0b3c5a1e-0000-4000-8000-000000000001"
 NOW = datetime(2026, 3, 1, 12, 0, 0, 999_999, UTC)

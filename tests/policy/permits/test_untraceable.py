@@ -3,7 +3,7 @@
 import pytest
 
 from copyhold.apis.meta import Manifest
-from copyhold.policy.permits.revocation.untraceable import untraceable_note
+from copyhold.policy.permits.end.untraceable import untraceable_note
 
 
 def grant(verb: str, resource: str, group: str = "") -> Manifest:

@@ -3,8 +3,8 @@
 import pytest
 
 from copyhold.apis.meta import Manifest
+from copyhold.policy.permits.activation.widening import MAX_ENTRIES, gained, widen
 from copyhold.policy.permits.notifications.reminders import anchor_of
-from copyhold.policy.permits.permissions.widening import MAX_ENTRIES, gained, widen
 from tests.manager.permits.lifecycle import GRANT, Life
 
 

@@ -10,8 +10,8 @@ EXCEPTIONS = {
     "apis/reasons.py": "the meanings of two reasons",
     "manager/stakater/v2/report.py": "a message",
     "policy/findings/upgrade.py": "a message",
-    "policy/permits/phases/conditions.py": "a message",
-    "policy/permits/revocation/leftovers.py": "a message",
+    "policy/permits/status/conditions.py": "a message",
+    "policy/permits/end/leftovers.py": "a message",
     "policy/stakater/v2template.py": "two messages",
     # Limits on what is written today, because an earlier release may run beside this one or after it.
     "apis/copyhold/permitstatus.py": "where a new field is allowed",
@@ -20,7 +20,7 @@ EXCEPTIONS = {
     "policy/agenda/requests.py": "an old replica removes the field",
     "policy/state/shards.py": "where a new field is allowed",
     "policy/permits/approval/template_edits.py": "where a new field is allowed",
-    "policy/permits/permissions/widening.py": "the entry must verify",
+    "policy/permits/activation/widening.py": "the entry must verify",
     "policy/stakater/generated/stored.py": "where a new field is allowed",
     # Rules for all data, for which old data is one reason.
     "manager/permits/controller/reconciler.py": "no interrupted activation proves an empty inventory",
@@ -28,10 +28,10 @@ EXCEPTIONS = {
     "manager/reconcile/rollout/waves.py": "every halt gets its details",
     "manager/client/web/preview.py": "the console shows no digest",
     "policy/permits/notifications/notification.py": "the fields of a summary are optional",
-    "policy/permits/revocation/outcome.py": "a finished permit is not announced again; the entries must verify",
+    "policy/permits/end/outcome.py": "a finished permit is not announced again; the entries must verify",
     "policy/render/groups.py": "a copy is matched by its name",
     "policy/plan/ownership/precedence.py": "nothing refuses a revocation",
-    "policy/permits/succession.py": "shared data outlives a permit",
+    "policy/permits/activation/succession.py": "shared data outlives a permit",
     # Code for an old form that is outside the package.
     "apis/meta.py": "the keys of two old annotations, which admission guards",
     "apis/record.py": "a record with the reason Overridden may lack the state of the exceptions",

@@ -8,7 +8,7 @@ import pytest
 from click.testing import CliRunner, Result
 
 from copyhold.manager.cli.commands import main
-from copyhold.policy.permits.revocation.sessions import OPEN_SESSIONS
+from copyhold.policy.permits.end.sessions import OPEN_SESSIONS
 from tests.realserver.access import ORDINARY
 from tests.realserver.server import RealServer
 from tests.scenario.permits.actions import given, said

@@ -10,7 +10,7 @@ from click.testing import CliRunner
 
 from copyhold.manager.cli.permit.main import permit as permit_command
 from copyhold.manager.permits.signing.keys import NAME, Keyring
-from copyhold.policy.permits.audit.trail import hash_of
+from copyhold.policy.permits.status.trail import hash_of
 from tests.scenario.permits.tampering import absent, active, as_the_manager, given
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller_rbac import NAMESPACE

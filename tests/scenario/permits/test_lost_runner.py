@@ -4,7 +4,7 @@ import pytest
 
 from copyhold.apis.intent import Identity
 from copyhold.apis.meta import Ref
-from copyhold.policy.permits.revocation.emptying import NO_POD
+from copyhold.policy.permits.end.emptying import NO_POD
 from copyhold.policy.rbac.generated import FINALIZER
 from tests.scenario.apply.user import User, generated
 from tests.scenario.permits.actions import expire, given, pass_time, said

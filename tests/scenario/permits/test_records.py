@@ -13,7 +13,7 @@ from copyhold.manager.cli.commands import main
 from copyhold.manager.permits.notifications.notifier import SENDER
 from copyhold.manager.permits.signing import verify
 from copyhold.policy.kube.timestamps import parse_time
-from copyhold.policy.permits.revocation import records
+from copyhold.policy.permits.audit import records
 from tests.scenario.permits.actions import expire, given, pass_time, public_keys
 from tests.support.api import Manifest, ref
 from tests.support.faults import Call, Fault, Faulty, fail

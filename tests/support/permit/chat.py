@@ -4,11 +4,11 @@ from collections.abc import Callable
 from datetime import timedelta
 from typing import Any
 
+from copyhold.policy.permits.audit.summary import summarize
+from copyhold.policy.permits.lifecycle import controller_steps
 from copyhold.policy.permits.notifications.chat import chat_lines
 from copyhold.policy.permits.notifications.notification import Notification
 from copyhold.policy.permits.notifications.slack import slack_message
-from copyhold.policy.permits.notifications.summary import summarize
-from copyhold.policy.permits.phases import manager_steps
 from tests.manager.permits.lifecycle import ALICE, BOB, CAROL, MALLORY, Life, snapshot
 
 
@@ -24,29 +24,29 @@ def text(message: Notification) -> str:
 
 def expire(life: Life, reason: str) -> Life:
     """The controller ends the permit."""
-    return life.take(manager_steps.expire(life.status, reason, life.now))
+    return life.take(controller_steps.expire(life.status, reason, life.now))
 
 
 def activate(life: Life) -> Life:
     """The controller grants the access."""
-    life.take(manager_steps.begin(life.status, life.now))
-    return life.take(manager_steps.activate(life.status, life.now))
+    life.take(controller_steps.begin(life.status, life.now))
+    return life.take(controller_steps.activate(life.status, life.now))
 
 
 def fail(life: Life, reason: str, **kind: Any) -> Life:
     """The dry run or the activation fails."""
-    return life.take(manager_steps.fail(life.status, reason, "the cause", life.now, snapshot(**kind)))
+    return life.take(controller_steps.fail(life.status, reason, "the cause", life.now, snapshot(**kind)))
 
 
 def retry(life: Life) -> Life:
     """A retry succeeds."""
     life.ask("Retrying", BOB)
-    return life.take(manager_steps.retry(life.status, life.now))
+    return life.take(controller_steps.retry(life.status, life.now))
 
 
 def send_back(life: Life, reason: str) -> Life:
     """The approved permit needs another review."""
-    return life.take(manager_steps.send_back(life.status, reason, "a role has changed", snapshot(), life.now))
+    return life.take(controller_steps.send_back(life.status, reason, "a role has changed", snapshot(), life.now))
 
 
 def next_week(life: Life) -> Life:
@@ -57,7 +57,7 @@ def next_week(life: Life) -> Life:
 
 def approve_by_condition(life: Life) -> Life:
     """The controller approves, although `approvals.auto` is false."""
-    return life.take(manager_steps.auto_approve(life.status, snapshot(required=1), life.now))
+    return life.take(controller_steps.auto_approve(life.status, snapshot(required=1), life.now))
 
 
 REVIEW, BOTH, AUTOMATIC = "*Review needed*", "*Approved* by `bob, carol`", "*Approved automatically*"

@@ -1,9 +1,9 @@
 """A permit whose role has grown."""
 
-from copyhold.policy.permits.permissions.widening import widen
-from copyhold.policy.permits.phases.schedule import with_active
-from copyhold.policy.permits.revocation.outcome import last_entry
-from copyhold.policy.permits.revocation.remains import search_result
+from copyhold.policy.permits.activation.widening import widen
+from copyhold.policy.permits.end.outcome import last_entry
+from copyhold.policy.permits.end.remains import search_result
+from copyhold.policy.permits.status.fields import with_active
 from tests.manager.permits.lifecycle import BOB, GRANT, Life
 
 

@@ -24,12 +24,12 @@ from copyhold.manager.common.frontends import report_retry
 from copyhold.manager.kube.errors import RequestInfo, problem
 from copyhold.manager.kube.interfaces import Event, Listing, Resource
 from copyhold.manager.permits.signing import ed25519
-from copyhold.policy.permits.audit.trail import append, seal_text
-from copyhold.policy.permits.errors import Refused
-from copyhold.policy.permits.phases.conditions import enter_phase
-from copyhold.policy.permits.phases.lifecycle import apply_request
-from copyhold.policy.permits.phases.snapshot import Snapshot
-from copyhold.policy.permits.phases.transition import Transition
+from copyhold.policy.permits.lifecycle.user_steps import apply_request
+from copyhold.policy.permits.status.conditions import enter_phase
+from copyhold.policy.permits.status.errors import Refused
+from copyhold.policy.permits.status.snapshot import Snapshot
+from copyhold.policy.permits.status.trail import append, seal_text
+from copyhold.policy.permits.status.transition import Transition
 
 NOW = datetime(2026, 3, 1, 12, 0, 0, tzinfo=UTC)
 PLACE = "solar-prod"

@@ -15,7 +15,7 @@ from copyhold.apis.problems import Invalid
 from copyhold.manager.dryrun import files
 from copyhold.manager.permits.export import bundle
 from copyhold.manager.permits.status import is_recent
-from copyhold.policy.permits.phases.transition import Transition
+from copyhold.policy.permits.status.transition import Transition
 from tests.manager.cli.permit.fake_cluster import NOW, PLACE, SYSTEM, Open, active, call, keys, permit, requested, went
 
 EXPIRED = went(active(), Transition(Phase.EXPIRED, SYSTEM, "ExpiredBySystem"))

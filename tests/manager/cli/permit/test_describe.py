@@ -16,7 +16,7 @@ from copyhold.manager.cli.permit.trail import verdict
 from copyhold.manager.cli.permit.wait import board, story
 from copyhold.manager.permits.status import count_approvals, time_left
 from copyhold.policy.kube.timestamps import span
-from copyhold.policy.permits.phases.transition import Transition
+from copyhold.policy.permits.status.transition import Transition
 from tests.manager.cli.permit.fake_cluster import KEY_ID, NOW, PUBLIC, SYSTEM, active, permit, requested, went
 
 

@@ -16,7 +16,7 @@ from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Forbidden
 from copyhold.manager.cli.permit import request
 from copyhold.manager.cli.permit.main import permit as group
-from copyhold.policy.permits.phases.transition import Transition
+from copyhold.policy.permits.status.transition import Transition
 from tests.manager.cli.permit.fake_cluster import (
     ALICE,
     KEY_ID,

@@ -15,8 +15,8 @@ from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.kind import Kind
 from copyhold.apis.meta import PARENT_EXTRA, Manifest
 from copyhold.manager.cli.commands import main
-from copyhold.policy.permits.audit.trail import seal_text
-from copyhold.policy.permits.phases.transition import Transition
+from copyhold.policy.permits.status.trail import seal_text
+from copyhold.policy.permits.status.transition import Transition
 from tests.manager.cli.permit.fake_cluster import ALICE, SYSTEM, keys, requested, sign, template, went
 from tests.realserver.access import Access
 from tests.support.api import Api, eventually, ref

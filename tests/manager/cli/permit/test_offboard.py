@@ -12,8 +12,8 @@ from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Forbidden, Unavailable
 from copyhold.manager.cli import common
 from copyhold.manager.cli.permit import offboard
-from copyhold.policy.permits.phases.conditions import with_ready
-from copyhold.policy.permits.phases.transition import Transition
+from copyhold.policy.permits.status.conditions import with_ready
+from copyhold.policy.permits.status.transition import Transition
 from tests.manager.cli.permit.fake_cluster import (
     BINDING,
     GRANTS,

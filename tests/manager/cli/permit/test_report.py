@@ -15,7 +15,7 @@ from copyhold.manager.client.permits.report import Checker
 from copyhold.manager.permits.export import bundle
 from copyhold.manager.permits.signing import ed25519
 from copyhold.policy.permits.audit.report import row_of
-from copyhold.policy.permits.phases import manager_steps
+from copyhold.policy.permits.lifecycle import controller_steps
 from tests.manager.cli.permit.fake_cluster import Open, call, keys
 from tests.manager.permits.lifecycle import BOB, Life
 from tests.support.permit.excess import widened
@@ -72,7 +72,7 @@ def test_a_namespace_includes_access_from_elsewhere(namespace: str) -> None:
 def test_an_automatic_approval_is_listed_from_its_activation() -> None:
     life = Life().auto()
     assert rows("", exported(life)) == []
-    (row,) = rows("", exported(life.take(manager_steps.begin(life.status, life.now))))
+    (row,) = rows("", exported(life.take(controller_steps.begin(life.status, life.now))))
     assert (row["automatic"], row["approvers"], row["end"]) == (True, [], None)
 
 

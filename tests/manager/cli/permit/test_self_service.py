@@ -15,8 +15,8 @@ from copyhold.apis.reasons import Reason
 from copyhold.manager.cli.permit import request
 from copyhold.manager.client.permits import transition
 from copyhold.manager.kube.interfaces import Event
-from copyhold.policy.permits.phases.conditions import with_ready
-from copyhold.policy.permits.phases.transition import Transition
+from copyhold.policy.permits.status.conditions import with_ready
+from copyhold.policy.permits.status.transition import Transition
 from tests.manager.cli.permit.fake_cluster import (
     ALICE,
     NOW,

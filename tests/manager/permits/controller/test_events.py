@@ -28,7 +28,7 @@ from copyhold.manager.telemetry import log
 from copyhold.manager.telemetry.events import NOTE_BOUND, EventType, Recorder
 from copyhold.manager.telemetry.metrics import Metrics
 from copyhold.manager.transport.client import Client
-from copyhold.policy.permits.reasons import TransitionReason
+from copyhold.policy.permits.status.reasons import TransitionReason
 from tests.manager.permits.lifecycle import GRANT, Life
 from tests.realserver.access import Access
 from tests.support.api import Api

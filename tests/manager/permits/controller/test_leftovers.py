@@ -18,7 +18,7 @@ from copyhold.manager.permits.controller.leftovers import LEFTOVERS, RBAC_KINDS,
 from copyhold.manager.reconcile.read.live import resource_of
 from copyhold.policy.account import Accounts
 from copyhold.policy.kube.velero import RESTORE_LABEL
-from copyhold.policy.permits.phases.schedule import standby_delay
+from copyhold.policy.permits.status.schedule import standby_delay
 from copyhold.policy.settings import ControllerSettings
 from tests.support.build import ME, OTHER, parent, policy, want
 from tests.support.pruning import ACCOUNT, BINDING, CONTROLLER, ENDED, LATER, MAP, TERMINATING, Scene, permit

@@ -13,10 +13,10 @@ from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.kind import Kind
 from copyhold.apis.meta import PARENT_EXTRA, Manifest
 from copyhold.manager.permits.signing.verify import FindingPart, check, key_ids
-from copyhold.policy.permits.audit.trail import hash_of, head
-from copyhold.policy.permits.phases import manager_steps
-from copyhold.policy.permits.phases.snapshot import Snapshot
-from copyhold.policy.permits.reasons import TransitionReason
+from copyhold.policy.permits.lifecycle import controller_steps
+from copyhold.policy.permits.status.reasons import TransitionReason
+from copyhold.policy.permits.status.snapshot import Snapshot
+from copyhold.policy.permits.status.trail import hash_of, head
 from tests.manager.permits.lifecycle import ALICE, BOB, CAROL, MALLORY, Life, snapshot
 from tests.support.api import Api
 
@@ -27,13 +27,13 @@ def _adjusted(life: Life) -> Life:
 
 
 def _sent_back(life: Life, why: TransitionReason = TransitionReason.PREVIEW_CHANGED) -> Life:
-    return life.begun().take(manager_steps.send_back(life.status, why, "a target is there by now", snapshot(), life.now))
+    return life.begun().take(controller_steps.send_back(life.status, why, "a target is there by now", snapshot(), life.now))
 
 
 def _preflight(life: Life, *, auto: bool) -> Life:
     rendered = snapshot(auto=auto, required=1)
-    life.created().take(manager_steps.fail(life.status, "ResourceDryRunFailed", "no", life.now, rendered)).ask("Retrying", BOB)
-    return life.take(manager_steps.retry(life.status, life.now, rendered))
+    life.created().take(controller_steps.fail(life.status, "ResourceDryRunFailed", "no", life.now, rendered)).ask("Retrying", BOB)
+    return life.take(controller_steps.retry(life.status, life.now, rendered))
 
 
 HONEST: dict[str, Callable[[Life], Life]] = {
@@ -48,14 +48,14 @@ HONEST: dict[str, Callable[[Life], Life]] = {
     "begun": Life.begun,
     "active": Life.active,
     "active without end": lambda life: life.active(duration=None),
-    "active by its template": lambda life: life.auto().take(manager_steps.begin(life.status, life.now)),
+    "active by its template": lambda life: life.auto().take(controller_steps.begin(life.status, life.now)),
     "failed": Life.failed,
-    "retried": lambda life: life.failed().ask("Retrying", ALICE).take(manager_steps.retry(life.status, life.now)),
+    "retried": lambda life: life.failed().ask("Retrying", ALICE).take(controller_steps.retry(life.status, life.now)),
     "failed before its review": lambda life: _preflight(life, auto=False),
     "failed before its template approved": lambda life: _preflight(life, auto=True),
     "sent back": _sent_back,
     "approved again": lambda life: _sent_back(life).ask("Approved", CAROL).ask("Approved", BOB),
-    "expired": lambda life: life.active().take(manager_steps.expire(life.status, TransitionReason.EXPIRED, life.now)),
+    "expired": lambda life: life.active().take(controller_steps.expire(life.status, TransitionReason.EXPIRED, life.now)),
     "expired early": lambda life: life.active().ask("Expired", ALICE),
     "expired before it began": lambda life: life.created().ask("Expired", ALICE),
 }
@@ -169,9 +169,11 @@ def test_approval_from_before_a_new_review_does_not_count():
     """This applies even to the same digest, because the preview has changed since that approval."""
     life = Life().approved()
     before = life.status["review"]
-    life.take(manager_steps.begin(life.status, life.now))
+    life.take(controller_steps.begin(life.status, life.now))
     life.take(
-        manager_steps.send_back(life.status, TransitionReason.PREVIEW_CHANGED, "a target is there by now", snapshot(), life.now)
+        controller_steps.send_back(
+            life.status, TransitionReason.PREVIEW_CHANGED, "a target is there by now", snapshot(), life.now
+        )
     )
     assert life.status["request"]["digest"] == before["digest"]
     life.status["review"] = before
@@ -182,7 +184,7 @@ def test_unsigned_transition_is_the_first_finding():
     life = Life().requested(required=1)
     mallory = Life()
     mallory.permit = copy.deepcopy(life.permit)
-    mallory.ask("Approved", BOB).take(manager_steps.begin(mallory.status, mallory.now))
+    mallory.ask("Approved", BOB).take(controller_steps.begin(mallory.status, mallory.now))
     life.permit = mallory.permit
     assert life.found() == [(FindingPart.TRAIL, 2)]
     for link in life.status["transitions"][2:]:
@@ -289,11 +291,11 @@ def test_permit_verifies_after_the_server_has_normalized_it(api: Api, crds: tupl
     rendered = snapshot(name="\U0001f511 <&>")
     target: Manifest = {"apiVersion": "v1", "kind": "ConfigMap", "data": {}, "more": [1.0, 0.1, -3, True, {"deep": {"": ""}}]}
     rendered.request["resources"][0]["targets"].append(target)
-    life.take(manager_steps.await_review(life.status, rendered, life.now)).ask(
+    life.take(controller_steps.await_review(life.status, rendered, life.now)).ask(
         "Approved", BOB, review={"message": "g\u00f6 <on>"}
     )
-    life.ask("Approved", CAROL).take(manager_steps.begin(life.status, life.now)).take(
-        manager_steps.activate(life.status, life.now)
+    life.ask("Approved", CAROL).take(controller_steps.begin(life.status, life.now)).take(
+        controller_steps.activate(life.status, life.now)
     )
     manager = api.as_user("manager", groups=["system:masters"], extra={PARENT_EXTRA: [life.permit["metadata"]["uid"]]})
     manager.merge_patch(life.permit, {"status": life.status}, subresource="status").expect(200)

@@ -16,9 +16,10 @@ from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.permits.signing.keys import Keyring
 from copyhold.manager.permits.webhook.handlers import handlers
 from copyhold.manager.transport.client import Client
-from copyhold.policy.permits.audit.trail import append, seal_text, verify
-from copyhold.policy.permits.phases.lifecycle import Transition, await_review, create, fail
-from copyhold.policy.permits.phases.snapshot import Snapshot
+from copyhold.policy.permits.lifecycle.controller_steps import await_review, create, fail
+from copyhold.policy.permits.status.snapshot import Snapshot
+from copyhold.policy.permits.status.trail import append, seal_text, verify
+from copyhold.policy.permits.status.transition import Transition
 from tests.realserver.access import Access
 from tests.support.admission import judging, ours
 from tests.support.api import Api, Manifest, Reply, eventually, ref

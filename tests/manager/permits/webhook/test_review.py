@@ -19,11 +19,12 @@ from copyhold.apis.problems import Invalid, Unavailable
 from copyhold.manager.permits.signing import ed25519
 from copyhold.manager.permits.validation.template import KINDS, UNNAMED
 from copyhold.manager.permits.webhook.review import PermitAdmission
-from copyhold.policy.permits.approval.actors import actor_of
-from copyhold.policy.permits.audit.trail import append, head, seal_text, verify
-from copyhold.policy.permits.errors import Refused
-from copyhold.policy.permits.phases.lifecycle import apply_request, await_review, create
-from copyhold.policy.permits.phases.snapshot import Snapshot
+from copyhold.policy.permits.lifecycle.controller_steps import await_review, create
+from copyhold.policy.permits.lifecycle.user_steps import apply_request
+from copyhold.policy.permits.status.actors import actor_of
+from copyhold.policy.permits.status.errors import Refused
+from copyhold.policy.permits.status.snapshot import Snapshot
+from copyhold.policy.permits.status.trail import append, head, seal_text, verify
 from tests.manager.permits.templates import GLOBAL, LOCAL, everywhere, local, ready
 from tests.support.permit.webhook import NOW, never
 

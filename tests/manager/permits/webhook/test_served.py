@@ -19,9 +19,9 @@ from copyhold.apis.meta import PARENT_EXTRA
 from copyhold.apis.problems import Invalid
 from copyhold.manager.admission.webhooks import PERMITS, TEMPLATES
 from copyhold.manager.permits.webhook.review import PermitAdmission
-from copyhold.policy.permits.audit.trail import append, seal_text, verify
-from copyhold.policy.permits.phases.lifecycle import await_review, create
-from copyhold.policy.permits.phases.snapshot import Snapshot
+from copyhold.policy.permits.lifecycle.controller_steps import await_review, create
+from copyhold.policy.permits.status.snapshot import Snapshot
+from copyhold.policy.permits.status.trail import append, seal_text, verify
 from tests.manager.permits.templates import LOCAL, local, ready
 from tests.support.admission import ThreadedWebhook, asked, ours, outside
 from tests.support.api import Api, Manifest, ref

@@ -1,1 +1,0 @@
-"""The phases of a permit, and the transitions between them."""
