@@ -5,7 +5,7 @@
 | `permits.copyhold.dev` (mutating) | creation of a ResourcePermit; a user's request for a transition | denied |
 | `templates.copyhold.dev` (validating) | creation or update of a permit template | allowed |
 | `parents.copyhold.dev` (validating) | a new or changed spec of a TenantResource or GlobalTenantResource | allowed |
-| those of `manager/stakater/admission/hooks.py` | Template Operator's Templates, instances and strict outputs | denied |
+| those of `manager/stakater/webhook_configurations.py` | Template Operator's Templates, instances and strict outputs | denied |
 
 The permit webhooks block only new permits and transitions during an outage. No webhook that fails closed is called for the
 controller's own writes, which carry an impersonation extra, or for its Leases and Secrets, which have no target labels.

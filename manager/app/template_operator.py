@@ -21,8 +21,7 @@ from copyhold.manager.kube.interfaces import Cluster
 from copyhold.manager.reconcile.context import Observer
 from copyhold.manager.reconcile.read.plan_context import PlanContext
 from copyhold.manager.render.helm.charts import Charts
-from copyhold.manager.stakater import coexistence
-from copyhold.manager.stakater.admission import hooks
+from copyhold.manager.stakater import coexistence, webhook_configurations
 from copyhold.manager.stakater.admission.handlers import handlers
 from copyhold.manager.stakater.families import DROP_IN, LOOPS, InstanceReconciler, StatusLoops
 from copyhold.manager.stakater.generated.store import RenderingStore, sweep_renderings
@@ -45,12 +44,12 @@ class TemplateOperatorGroups(OptionalGroups):
         return handlers(cluster, self.settings.families, self.settings.accounts, missing_template)
 
     def configurations(self, place: Place, bundle: str, reach: WebhookScope, /) -> Sequence[Manifest]:
-        return hooks.configurations(self.settings.families, place, bundle, reach)
+        return webhook_configurations.configurations(self.settings.families, place, bundle, reach)
 
     def unregistered(self, plan_ctx: PlanContext, /, *, serves_webhooks: bool) -> set[str]:
         names = library(plan_ctx).unregistered
         if not serves_webhooks:
-            names.add(hooks.name_of(Family.V2))
+            names.add(webhook_configurations.name_of(Family.V2))
         return names
 
     def controller_parts(

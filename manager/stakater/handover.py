@@ -15,8 +15,8 @@ from copyhold.apis.problems import Gone, Problem
 from copyhold.manager.admission import guards
 from copyhold.manager.admission.policies import API_VERSION, VALIDATING
 from copyhold.manager.kube.interfaces import Cluster
-from copyhold.manager.stakater.admission.hooks import COLLECTED, collection_name, name_of
 from copyhold.manager.stakater.cleanup import find_resource, let_go
+from copyhold.manager.stakater.webhook_configurations import COLLECTED, collection_name, name_of
 
 
 async def hand_over(cluster: Cluster, families: frozenset[Family]) -> list[tuple[str, Problem]]:

@@ -1,11 +1,11 @@
-"""Access to the cached Templates, for the code that renders and validates them."""
+"""Access to the cached Templates, the charts and the stored renderings, for the code that renders and validates Templates."""
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import field
 from datetime import datetime
 
 from copyhold.apis.intent import Family
-from copyhold.apis.meta import Key, Manifest, Ref
+from copyhold.apis.meta import KEEP_GENERATED, Key, Manifest, Ref
 from copyhold.apis.values import value_class
 from copyhold.manager.controller.cache import Cache
 from copyhold.manager.controller.status_loop import StatusLoop
@@ -13,11 +13,15 @@ from copyhold.manager.election.elector import Elector
 from copyhold.manager.kube.capabilities import CapabilityReader
 from copyhold.manager.kube.interfaces import Cluster
 from copyhold.manager.reconcile.read.plan_context import PlanContext
+from copyhold.manager.reconcile.read.sources import Inputs
 from copyhold.manager.render.helm.charts import Charts
-from copyhold.manager.stakater.admission.hooks import name_of
+from copyhold.manager.stakater.generated.keeper import Keeper
 from copyhold.manager.stakater.generated.store import RenderingStore
+from copyhold.manager.stakater.webhook_configurations import name_of
 from copyhold.policy.kube.capabilities import Capabilities
+from copyhold.policy.ssa.paths import parse
 from copyhold.policy.stakater.frozen import mode
+from copyhold.policy.stakater.generated.changes import KeptFields
 
 
 @value_class
@@ -44,6 +48,20 @@ def library(plan_ctx: PlanContext) -> Library:
 def unenforced(plan_ctx: PlanContext, template: Manifest) -> bool:
     """Whether a v2 Template is strict, but the webhook that denies changes is not registered."""
     return name_of(Family.V2) in library(plan_ctx).unregistered and mode(template) == "strict"
+
+
+def keeper_for(
+    plan_ctx: PlanContext, inputs: Inputs, template: Manifest, now: datetime, *, frozen: bool, ignored: Sequence[str] = ()
+) -> Keeper | None:
+    """Create the keeper of an instance's generated values. `ignored` are its `ignoreFields`.
+
+    Returns None if the rendering is not for the instance's own plan, or if there is no cluster.
+    """
+    sources = library(plan_ctx)
+    if inputs.records is None or sources.renderings is None or sources.capabilities is None:
+        return None
+    kept = KeptFields(inputs.parent.annotations.get(KEEP_GENERATED, "").lower() == "true", tuple(map(parse, ignored)))
+    return Keeper(plan_ctx, inputs, inputs.records, sources.renderings, sources.capabilities, template, now, frozen, kept)
 
 
 class TemplateLoop[T](StatusLoop[Key]):

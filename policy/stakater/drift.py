@@ -14,7 +14,7 @@
 | any other change | denied |
 
 System components, the controller and an administrator's restore are exempted before the webhook is called
-(`manager/stakater/admission/hooks.py`).
+(`manager/stakater/webhook_configurations.py`).
 """
 
 from collections.abc import Iterator, Sequence

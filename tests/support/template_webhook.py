@@ -18,8 +18,8 @@ from copyhold.manager.admission.server import Server
 from copyhold.manager.admission.webhooks import Url, WebhookScope
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.stakater.admission.handlers import handlers
-from copyhold.manager.stakater.admission.hooks import configurations
 from copyhold.manager.stakater.families import DROP_IN
+from copyhold.manager.stakater.webhook_configurations import configurations
 from copyhold.manager.transport.client import Client
 from copyhold.policy.account import Accounts
 from tests.realserver.access import Access

@@ -7,7 +7,7 @@ from copyhold.apis.problems import Gone
 from copyhold.manager.admission.responses import ALLOWED, deny
 from copyhold.manager.controller.handlers import resource_of
 from copyhold.manager.kube.interfaces import ClusterReader
-from copyhold.manager.stakater.admission.hooks import COLLECTOR
+from copyhold.manager.stakater.webhook_configurations import COLLECTOR
 from copyhold.policy.ssa.ownership import controller_of
 
 

@@ -8,7 +8,10 @@ from copyhold.manager.admission.server import Handler
 from copyhold.manager.kube.interfaces import ClusterReader
 from copyhold.manager.stakater.admission.collection import CollectionWebhook
 from copyhold.manager.stakater.admission.drift import Drift
-from copyhold.manager.stakater.admission.hooks import (
+from copyhold.manager.stakater.admission.instances import InstanceWebhook
+from copyhold.manager.stakater.admission.parameters import ParameterWebhook
+from copyhold.manager.stakater.admission.templates import TemplateWebhook
+from copyhold.manager.stakater.webhook_configurations import (
     COLLECTED,
     DRIFT,
     asked_kinds,
@@ -17,9 +20,6 @@ from copyhold.manager.stakater.admission.hooks import (
     parameters_path,
     path_of,
 )
-from copyhold.manager.stakater.admission.instances import InstanceWebhook
-from copyhold.manager.stakater.admission.parameters import ParameterWebhook
-from copyhold.manager.stakater.admission.templates import TemplateWebhook
 from copyhold.policy.account import Accounts
 
 

@@ -4,7 +4,6 @@ A rendering is stored before any of its objects is applied, so a crash cannot le
 """
 
 import asyncio
-from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from time import monotonic
@@ -12,7 +11,7 @@ from time import monotonic
 import orjson
 
 from copyhold.apis.intent import WriteOptions
-from copyhold.apis.meta import KEEP_GENERATED, ROTATE_GENERATED, Key, Manifest, text_at
+from copyhold.apis.meta import ROTATE_GENERATED, Key, Manifest, text_at
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED
 from copyhold.apis.status_format import OldBehaviour, keeps
@@ -30,11 +29,9 @@ from copyhold.manager.stakater.generated.probing import ChartProbe, probe_templa
 from copyhold.manager.stakater.generated.sources import ChartSource, GoSource, Output
 from copyhold.manager.stakater.generated.store import RenderingStore, Slot
 from copyhold.manager.stakater.generated.threads import Lane
-from copyhold.manager.stakater.library import library
 from copyhold.policy.kube.capabilities import Capabilities
 from copyhold.policy.record_index import RecordIndex
 from copyhold.policy.ssa.ownership import may_exist, observe
-from copyhold.policy.ssa.paths import parse
 from copyhold.policy.stakater.generated.added_keys import AddedKeys
 from copyhold.policy.stakater.generated.changes import (
     BasisChange,
@@ -225,14 +222,3 @@ async def _ignores_capabilities(
     if isinstance(source, GoSource):
         return True
     return await ChartProbe(source, own, basis.capabilities, lane).renders_as_with(stored.basis.capabilities, stored.objects)
-
-
-def keeper_for(
-    plan_ctx: PlanContext, inputs: Inputs, template: Manifest, now: datetime, *, frozen: bool, ignored: Sequence[str] = ()
-) -> Keeper | None:
-    """None if the rendering is not for the instance's own plan, or if there is no cluster. `ignored` are its `ignoreFields`."""
-    sources = library(plan_ctx)
-    if inputs.records is None or sources.renderings is None or sources.capabilities is None:
-        return None
-    kept = KeptFields(inputs.parent.annotations.get(KEEP_GENERATED, "").lower() == "true", tuple(map(parse, ignored)))
-    return Keeper(plan_ctx, inputs, inputs.records, sources.renderings, sources.capabilities, template, now, frozen, kept)

@@ -14,8 +14,8 @@ from copyhold.manager.reconcile.read.plan_context import PlanContext
 from copyhold.manager.reconcile.read.rendered_instance import RenderedInstance, ResolvedParameter
 from copyhold.manager.reconcile.read.sources import Inputs
 from copyhold.manager.render.documents import Document
-from copyhold.manager.stakater.generated.keeper import Keeper, keeper_for
-from copyhold.manager.stakater.library import library
+from copyhold.manager.stakater.generated.keeper import Keeper
+from copyhold.manager.stakater.library import keeper_for, library
 from copyhold.manager.stakater.v1.mappings import Copies, copies
 from copyhold.manager.stakater.v1.releases import render_releases
 from copyhold.manager.stakater.v1.request import Chosen, RenderRequest, ask, choose

@@ -18,8 +18,7 @@ from copyhold.manager.reconcile.read.plan_context import PlanContext
 from copyhold.manager.reconcile.read.rendered_instance import RenderedInstance, ResolvedParameter
 from copyhold.manager.reconcile.read.sources import Inputs
 from copyhold.manager.render.documents import Document
-from copyhold.manager.stakater.generated.keeper import keeper_for
-from copyhold.manager.stakater.library import library
+from copyhold.manager.stakater.library import keeper_for, library
 from copyhold.manager.stakater.v2.documents import Engines, TemplateData, executing
 from copyhold.manager.stakater.v2.values import SECRETS, ValueReader
 from copyhold.policy.stakater.v2labels import add_labels, check_deletion_policy, write_options

@@ -12,7 +12,7 @@ from copyhold.apis.meta import GROUP
 from copyhold.manager.admission.policies import API_VERSION, BINDING, MUTATING, POLICY, SELECTOR, VALIDATING
 from copyhold.manager.admission.sync import policies
 from copyhold.manager.admission.webhooks import Url, WebhookScope, WebhookSelection, configuration, webhook
-from copyhold.manager.stakater.admission.hooks import configurations
+from copyhold.manager.stakater.webhook_configurations import configurations
 from tests.realserver.access import Access
 from tests.support.api import Api, eventually, ref
 from tests.support.controller_rbac import NAMESPACE

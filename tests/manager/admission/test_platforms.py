@@ -17,7 +17,7 @@ from copyhold.manager.admission.serve import REFUSED
 from copyhold.manager.admission.webhooks import Url, WebhookScope, WebhookSelection
 from copyhold.manager.app.connect import endpoint
 from copyhold.manager.kube.client import ApiCluster
-from copyhold.manager.stakater.admission.hooks import configurations
+from copyhold.manager.stakater.webhook_configurations import configurations
 from copyhold.manager.transport.client import Client
 from copyhold.policy.kube.platform_selectors import AKS_DISABLED, AKS_MANAGER
 from tests.realserver.access import Access

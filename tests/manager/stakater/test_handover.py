@@ -9,8 +9,8 @@ from copyhold.apis.problems import Stale
 from copyhold.manager.admission import guards
 from copyhold.manager.admission.policies import API_VERSION, BINDING, POLICY, VALIDATING
 from copyhold.manager.kube.interfaces import Cluster, Resource
-from copyhold.manager.stakater.admission.hooks import collection_name, name_of
 from copyhold.manager.stakater.handover import hand_over
+from copyhold.manager.stakater.webhook_configurations import collection_name, name_of
 from tests.support.objects import Objects
 
 ADMISSION = {

@@ -10,9 +10,9 @@ from copyhold.apis.stakater import LEGACY, V1
 from copyhold.manager.controller.handlers import resource_of
 from copyhold.manager.kube.interfaces import Resource
 from copyhold.manager.stakater.admission.collection import CollectionWebhook
-from copyhold.manager.stakater.admission.hooks import COLLECTOR
 from copyhold.manager.stakater.admission.instances import InstanceWebhook
 from copyhold.manager.stakater.admission.templates import TemplateWebhook
+from copyhold.manager.stakater.webhook_configurations import COLLECTOR
 from tests.support.objects import Objects
 
 MTO_TENANTS = Resource(LEGACY, "v1beta3", "Tenant", "tenants", namespaced=False)

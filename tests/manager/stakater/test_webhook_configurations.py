@@ -8,7 +8,7 @@ from copyhold.apis.meta import Manifest
 from copyhold.apis.stakater import LEGACY, V1, V2
 from copyhold.manager.admission.webhooks import EVERYWHERE, Url, WebhookScope
 from copyhold.manager.stakater.admission.handlers import handlers
-from copyhold.manager.stakater.admission.hooks import configurations
+from copyhold.manager.stakater.webhook_configurations import configurations
 from copyhold.policy.account import Accounts
 from tests.support.objects import Objects
 
