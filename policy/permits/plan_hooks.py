@@ -23,7 +23,7 @@ class PermitHooks(PlanHooks):
 
     def without_unproven(self, live: Live, key: Key, record: Record | None, parent: Parent) -> Live:
         """A pending record may replace a missing origin."""
-        if record is not None and record.pending and parent.uid in live.earlier_permits:
+        if record is not None and record.pending and parent.uid in live.permits_without_origin:
             return live
         return without_unproven(live, key, record, parent)
 

@@ -27,8 +27,7 @@ from copyhold.apis.meta import (
     Manifest,
 )
 from copyhold.apis.values import value_class
-from copyhold.policy.upgrade.annotations import earlier_permits as earlier_permits
-from copyhold.policy.upgrade.annotations import has_field_list, unnamed_permits, untitled_origins
+from copyhold.policy.upgrade.annotations import earlier_permits, has_field_list, unnamed_permits, untitled_origins
 
 PERMIT_TITLE = "ResourcePermit/"
 PERMIT_MANAGER = f"{GROUP}/resourcepermit/"
@@ -105,6 +104,11 @@ def origins(metadata: Manifest) -> Iterator[Origin]:
             )
     for untitled in untitled_origins(metadata):
         yield Origin(untitled.parent, untitled.target, untitled.created, user=untitled.user)
+
+
+def permits_without_origin(metadata: Manifest) -> list[str]:
+    """The UIDs of the permits that have no origin on an object, although other metadata that admission guards names them."""
+    return earlier_permits(metadata)
 
 
 def left_origin(key: Key, stated: Iterable[Origin]) -> Origin | None:

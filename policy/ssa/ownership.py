@@ -35,9 +35,9 @@ from copyhold.policy.ssa.lineage import fingerprint
 from copyhold.policy.ssa.origin import (
     Origin,
     display_title,
-    earlier_permits,
     forgeable_annotations,
     origins,
+    permits_without_origin,
     protection_in,
 )
 from copyhold.policy.ssa.payload import KEEP, digest_of, is_mark
@@ -142,7 +142,7 @@ class Live:
     writers: tuple[Writer, ...] = ()  # the other clients, if it counts as created by a parent
     pending_owners: tuple[str, ...] = field(default=(), compare=False)  # only if it was read: see `pending_owners_in`
     appliers: tuple[str, ...] = field(default=(), compare=False)  # only if it was read: see `applied_by`
-    earlier_permits: tuple[str, ...] = field(default=(), compare=False)  # only if it was read
+    permits_without_origin: tuple[str, ...] = field(default=(), compare=False)  # only if it was read
 
     def held_by(self, manager: str) -> Holding | None:
         """The holding of this holder, if managedFields prove one."""
@@ -165,7 +165,7 @@ def observe(manifest: Manifest) -> Live:
         lists=any(key.startswith(LISTS_PREFIX) for key in metadata.get("annotations") or ()),
         has_forgeable_annotations=bool(forgeable_annotations(metadata)),
         replications=tuple(filter(None, map(replication_of, metadata.get("managedFields") or ()))),
-        earlier_permits=tuple(earlier_permits(metadata)),
+        permits_without_origin=tuple(permits_without_origin(metadata)),
         pending_owners=pending_owners_in(metadata),
         appliers=tuple(applied_by(manifest)),
         foreign_reference=bool(live.controller) and _others_refer(metadata, live.controller),

@@ -10,7 +10,7 @@ from copyhold.apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, MANAGED, OVE
 from copyhold.apis.values import value_class
 from copyhold.policy.kube.velero import is_restored_by_velero
 from copyhold.policy.ssa.entries import predates_object
-from copyhold.policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE, earlier_permits, origins
+from copyhold.policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE, origins, permits_without_origin
 
 
 @value_class
@@ -39,7 +39,7 @@ def permit_marks(key: Key, metadata: Manifest) -> Iterator[PermitMarks]:
     if MANAGED not in labels:
         return
     named = {one.parent: one for one in origins(metadata) if one.title.startswith(PERMIT_TITLE) and one.names(key, one.title, "")}
-    for uid in (*named, *earlier_permits(metadata)):
+    for uid in (*named, *permits_without_origin(metadata)):
         label, user = labels.get(f"{PARENT_PREFIX}{uid}"), annotations.get(f"{ACCOUNT_PREFIX}{uid}")
         if label is None or user is None:
             continue

@@ -49,7 +49,7 @@ from copyhold.policy.permits.request.restore import is_copy
 from copyhold.policy.permits.status.conditions import CLOSING, KEPT_DENIAL, with_ready
 from copyhold.policy.permits.status.fields import active_of, holds, phase_of
 from copyhold.policy.permits.status.reasons import TransitionReason
-from copyhold.policy.permits.status.schedule import Action, Due, due, ending, is_kept_denial
+from copyhold.policy.permits.status.schedule import Action, Due, due, ending, is_kept_indefinitely
 from copyhold.policy.permits.status.trail import append, end_entry, head
 from copyhold.policy.permits.status.transition import StatusChange, Transition
 from copyhold.policy.tenancy import Tenancy, terminating
@@ -384,7 +384,7 @@ class _Reconcile:
     async def _retain(self, found: Due, now: datetime) -> bool:
         await self._write(
             with_ready(self.status, now, *KEPT_DENIAL)
-            if is_kept_denial(self.permit)
+            if is_kept_indefinitely(self.permit)
             else controller_steps.retain(self.status, now)
         )
         self._requeue_at(found.at)

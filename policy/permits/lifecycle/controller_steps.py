@@ -19,7 +19,7 @@ from copyhold.policy.permits.status.conditions import PRUNED, READY_BY_PHASE, en
 from copyhold.policy.permits.status.fields import ENDED, active_of, phase_of, rules_of, time_limit, with_active
 from copyhold.policy.permits.status.period import period_of
 from copyhold.policy.permits.status.reasons import TransitionReason
-from copyhold.policy.permits.status.schedule import KEEP_DENIED, is_kept_denial, kept_until
+from copyhold.policy.permits.status.schedule import KEEP_DENIED, is_kept_indefinitely, kept_until
 from copyhold.policy.permits.status.snapshot import Snapshot
 from copyhold.policy.permits.status.transition import Transition
 
@@ -147,7 +147,7 @@ def expire(status: Manifest, reason: str, now: datetime, message: str = "", *, a
 def kept_after_deletion(permit: Manifest, now: datetime) -> datetime | None:
     """The time until which the controller would retain the permit if a user deleted it now."""
     status = permit.get("status") or {}
-    if is_kept_denial(permit) or phase_of(status) is None:
+    if is_kept_indefinitely(permit) or phase_of(status) is None:
         return None
     if phase_of(status) not in ENDED:
         status, _ = expire(status, TransitionReason.DELETED, now)

@@ -29,7 +29,7 @@ from copyhold.policy.delays import exponential
 from copyhold.policy.kube.timestamps import EARLIEST, later, parse_time
 from copyhold.policy.permits.status.fields import ENDED, GIVING, UNDECIDED, holds, phase_of, rules_of
 from copyhold.policy.permits.status.reasons import NOT_APPROVABLE, TransitionReason
-from copyhold.policy.upgrade.permits import is_kept_denial as is_kept_denial
+from copyhold.policy.upgrade.permits import is_kept_denial
 
 _VALID_FOR = Approvals().valid_for
 
@@ -71,7 +71,7 @@ def due(permit: Manifest, now: datetime, *, namespace_terminating: bool = False)
     status = permit.get("status") or {}
     phase = phase_of(status)
     deleting = bool(permit["metadata"].get("deletionTimestamp"))
-    if is_kept_denial(permit) and not holds(status):
+    if is_kept_indefinitely(permit) and not holds(status):
         return Due(Action.DELETE if deleting else Action.RETAIN)
     if phase in ENDED or (deleting and phase is None):
         return _due_after_end(status, now, None if namespace_terminating else kept_until(status, deleting=deleting))
@@ -131,6 +131,11 @@ def good_until(approval: Mapping[str, Any], request: Manifest) -> datetime:
     given = parse_time(approval["time"])
     start = parse_time(request["startTime"]) if request.get("startTime") else given
     return later(max(given, start), extended_seconds((request.get("approvals") or {}).get("validFor") or _VALID_FOR))
+
+
+def is_kept_indefinitely(permit: Manifest) -> bool:
+    """Whether a denied permit has no end of its retention, so that it stays until a user ends it."""
+    return is_kept_denial(permit)
 
 
 def kept_until(status: Manifest, *, deleting: bool = False) -> datetime | None:
