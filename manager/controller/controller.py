@@ -31,11 +31,12 @@ from copyhold.manager.controller.workers import Workers
 from copyhold.manager.election.elector import Elector
 from copyhold.manager.kube.interfaces import Cluster
 from copyhold.manager.reconcile.context import Clock, Observer, ReconcileContext, Reconciler, Result
+from copyhold.manager.reconcile.early_revocation import revoke_early
 from copyhold.manager.reconcile.finalize import prune_without_finalizer
 from copyhold.manager.reconcile.hooks import Prune
-from copyhold.manager.reconcile.new_namespaces import apply_joined, find_joined
-from copyhold.manager.reconcile.prune.step import prune_all
-from copyhold.manager.reconcile.prune.withdrawn_access import has_bindings, revoke_early_without_saving
+from copyhold.manager.reconcile.new_namespaces import apply_new_namespaces, find_new_namespaces
+from copyhold.manager.reconcile.prune.all_targets import prune_all
+from copyhold.manager.reconcile.prune.unfinished_bindings import has_bindings
 from copyhold.manager.reconcile.read.impersonation import Impersonation
 from copyhold.manager.reconcile.read.index import TargetIndex
 from copyhold.manager.reconcile.read.plan_context import InstanceSource
@@ -274,7 +275,7 @@ class Controller:
             state = await self._state(unpacked(parent), self.extensions.reconcilers[parent.kind])
             if has_bindings(state):
                 await self._watch_targets(state)
-                await revoke_early_without_saving(self.ctx, state)
+                await revoke_early(self.ctx, state)
         self._index_and_pack(uid)
 
     def _index_and_pack(self, uid: str) -> None:
@@ -345,9 +346,9 @@ class Controller:
             parent = await patch_finalizer(self.cluster, parent, present=True)
 
         state = await self._state(parent, reconciler)
-        new_units = find_joined(self.ctx, state) if earlier_state is None and is_ready(state.parent) else frozenset()
+        new_units = find_new_namespaces(self.ctx, state) if earlier_state is None and is_ready(state.parent) else frozenset()
         if new_units and state.inventory.layout.shards:  # a small parent is planned at once
-            await apply_joined(self.ctx, state, new_units)
+            await apply_new_namespaces(self.ctx, state, new_units)
             self.queue.add(uid)  # behind the other parents, which may lack targets too
             return
         await self._watch_targets(state)
@@ -405,7 +406,7 @@ class Controller:
         """Wait for the watches on the recorded targets, once for each state."""
         if not state.is_watched:
             await self.informers.targets(kinds_of(state))
-            state.note_watched()
+            state.is_watched = True
 
     def _requeue(self, state: ParentState, result: Result, started: float, *, whole: bool) -> None:
         uid = state.parent.uid

@@ -73,7 +73,7 @@ class EventHandlers:
         is_deleted_without_finalizer = (deleted or parent.deleting) and parent.kind.finalizer not in parent.finalizers
         had_lost_finalizer = before is not None and lacks_finalizer(before)
         if is_deleted_without_finalizer and had_lost_finalizer:
-            state.note_deleted_without_finalizer(parent)
+            state.deleted_without_finalizer = parent
 
     def _operator_template(self, event: Event) -> None:
         """The handler for Template Operator's Templates."""

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from copyhold.apis.problems import Problem
 from copyhold.manager.common.logs import logger
 from copyhold.manager.controller.queue import Queue
-from copyhold.manager.reconcile.prune import withdrawn_access as early_revocation
+from copyhold.manager.reconcile import early_revocation
 from copyhold.manager.transport.client import REVOKING
 
 CONCURRENT = 4

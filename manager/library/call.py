@@ -30,7 +30,7 @@ from copyhold.manager.library.revocation import Revocation
 from copyhold.manager.library.scheduler import SingleCall
 from copyhold.manager.reconcile.context import Clock, Observer, ReconcileContext, Result
 from copyhold.manager.reconcile.hooks import Hooks
-from copyhold.manager.reconcile.prune.step import prune_all
+from copyhold.manager.reconcile.prune.all_targets import prune_all
 from copyhold.manager.reconcile.read.plan_context import PlanContext
 from copyhold.manager.reconcile.reconciler import reconcile
 from copyhold.manager.reconcile.report.status import StatusInput

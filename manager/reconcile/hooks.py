@@ -5,7 +5,7 @@ from collections.abc import Awaitable, Callable
 from copyhold.apis.meta import Manifest
 from copyhold.apis.values import value_class
 from copyhold.manager.reconcile.context import ReconcileContext, Result
-from copyhold.manager.reconcile.prune.step import prune_all
+from copyhold.manager.reconcile.prune.all_targets import prune_all
 from copyhold.manager.reconcile.report.status import StatusInput, report
 from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.manager.reconcile.write.step import Save

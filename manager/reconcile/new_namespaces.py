@@ -2,21 +2,21 @@
 
 from copyhold.apis.problems import Problem
 from copyhold.manager.reconcile.context import ReconcileContext
+from copyhold.manager.reconcile.early_revocation import revoking_if_slow
 from copyhold.manager.reconcile.interruption import Interruption
 from copyhold.manager.reconcile.plan.planner import check_parent
-from copyhold.manager.reconcile.prune.withdrawn_access import revoking_if_slow
 from copyhold.manager.reconcile.rollout.waves import Waves
 from copyhold.manager.reconcile.state.inventory import without_inventory
 from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.manager.reconcile.steps import Steps
 from copyhold.policy.agenda.batching import batch_size
-from copyhold.policy.agenda.new_namespaces import joined_units
+from copyhold.policy.agenda.new_namespaces import new_namespaces
 from copyhold.policy.agenda.results import Batch, Planned
 from copyhold.policy.agenda.steps import PlanBatch, Write
 
 
-def find_joined(ctx: ReconcileContext, state: ParentState) -> frozenset[str]:
-    """The `joined_units` of a Ready parent that was just loaded, unless they are more than one batch."""
+def find_new_namespaces(ctx: ReconcileContext, state: ParentState) -> frozenset[str]:
+    """The `new_namespaces` of a Ready parent that was just loaded, unless they are more than one batch."""
     parent = state.parent
     if not parent.traits.has_groups or parent.cordoned:
         return frozenset()
@@ -24,13 +24,13 @@ def find_joined(ctx: ReconcileContext, state: ParentState) -> frozenset[str]:
     try:
         intent = parent.intent()
         check_parent(plan_ctx, parent, intent, ctx.scheduler.dependencies)
-        units = joined_units(intent, plan_ctx.tenancy, state.records.units.keys(), reserved=plan_ctx.reserved)
+        units = new_namespaces(intent, plan_ctx.tenancy, state.records.units.keys(), reserved=plan_ctx.reserved)
     except Problem:  # the reconcile reports it
         return frozenset()
     return units if len(units) <= batch_size(intent, state.records, state.inventory.layout) else frozenset()
 
 
-async def apply_joined(ctx: ReconcileContext, state: ParentState, units: frozenset[str]) -> None:
+async def apply_new_namespaces(ctx: ReconcileContext, state: ParentState, units: frozenset[str]) -> None:
     """Record and apply these units. It changes no condition, so a full reconcile must follow.
 
     It prunes nothing, apart from the early revocation that runs beside any slow reconcile.

@@ -1,48 +1,32 @@
-"""The standard reconciler: checks a parent, runs the loop of steps, and reports how it has ended."""
+"""The standard reconciler. `_reconcile` shows the whole order."""
 
 from functools import partial
 
-from copyhold.apis.intent import Family, Intent
 from copyhold.apis.kind import Parent
-from copyhold.apis.problems import Blocked, Problem, Stale
-from copyhold.apis.reasons import Reason
+from copyhold.apis.problems import Problem, Stale
+from copyhold.manager.reconcile.blocked import reconcile_blocked
 from copyhold.manager.reconcile.context import ReconcileContext, Result
-from copyhold.manager.reconcile.drift import compare_if_due
+from copyhold.manager.reconcile.cordoned import reconcile_cordoned
+from copyhold.manager.reconcile.early_revocation import revoking_if_slow
 from copyhold.manager.reconcile.finalize import finalize
 from copyhold.manager.reconcile.hooks import NATIVE, Hooks
 from copyhold.manager.reconcile.interruption import Interruption
-from copyhold.manager.reconcile.loop import Loop
-from copyhold.manager.reconcile.plan.planner import check_parent, check_templates, propose_outside
-from copyhold.manager.reconcile.prune.step import poll_removals, prune, record_choices, remaining_bindings
-from copyhold.manager.reconcile.prune.subjects import revoke
-from copyhold.manager.reconcile.prune.withdrawn_access import (
-    forecast_bindings,
-    prune_bindings_of_people,
-    report_cordoned_access,
-    revoke_early,
-    revoking_if_slow,
-)
-from copyhold.manager.reconcile.read.plan_context import NO_UNIT, PlanRequest
-from copyhold.manager.reconcile.report.step import save_status
+from copyhold.manager.reconcile.preconditions import check_preconditions
+from copyhold.manager.reconcile.prune.step import record_choices
+from copyhold.manager.reconcile.prune.waits import poll_removals
+from copyhold.manager.reconcile.prune.withdrawn_access import WithdrawnAccess, end_withdrawn_access, forecast_access
+from copyhold.manager.reconcile.read.plan_context import NO_UNIT
 from copyhold.manager.reconcile.requests import accept_request
 from copyhold.manager.reconcile.rollout.waves import Waves
+from copyhold.manager.reconcile.run import Run
 from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
 from copyhold.manager.reconcile.state.selection import requested_units
-from copyhold.manager.reconcile.steps import Steps
-from copyhold.manager.reconcile.write.backoff import retry
+from copyhold.manager.reconcile.steps import Steps, StepsResult, current_owner
 from copyhold.manager.reconcile.write.health import poll_delay
-from copyhold.policy.account import Accounts, account, impersonation_denial
-from copyhold.policy.agenda.interruption import is_deleted
 from copyhold.policy.agenda.results import Failed, ParentBlocked, Units
-from copyhold.policy.agenda.state import Extent
 from copyhold.policy.agenda.steps import Report
 from copyhold.policy.kube.contents import is_binding
-from copyhold.policy.prune.budget import Pruned, interrupted_removals
 from copyhold.policy.prune.confirmations import confirmed_records
-from copyhold.policy.prune.evidence import NO_APPLIES
-
-_CAN_STILL_RENDER = (Reason.DEPENDENCY_NOT_READY, Reason.DEPENDENCY_CYCLE, Reason.IMPERSONATION_FAILED)
-"""A parent that is blocked for one of these reasons is still rendered, to find its withdrawn access."""
 
 
 class ResourceReconciler:
@@ -70,81 +54,61 @@ async def reconcile(
     """
     interruption = Interruption(ctx.scheduler, state)
     async with revoking_if_slow(ctx, state, interruption) as revoked:
-        request_retry = await accept_request(ctx, state)
-        result = await _reconcile(ctx, state, None if state.request.running else units, hooks, interruption)
-    result.merge(request_retry)
+        request = await accept_request(ctx, state)
+        run = Run(ctx, state, hooks, interruption, request.token)
+        result = await _reconcile(run, None if request.token else units)
+    result.merge(request.retry)
     result.merge(revoked)
     return result
 
 
-async def _reconcile(ctx: ReconcileContext, state: ParentState, units: Units, hooks: Hooks, interruption: Interruption) -> Result:
+async def _reconcile(run: Run, triggered: Units) -> Result:
+    ctx = run.ctx
+    state = run.state
     parent = state.parent
+
+    # 1. Add the units of a wave that the last reconcile has saved.
     waves = Waves(ctx, state)
-    units = await waves.resume(units)
-    if units is None or not state.is_fully_reconciled:
+    triggered = await waves.resume(triggered)
+    is_full = triggered is None or not state.is_fully_reconciled
+
+    # 2. Record a change to Orphan and a confirmation first, because every later branch can prune.
+    if is_full:
         await record_choices(ctx, state)
 
-    if parent.deleting or not parent.cordoned:
-        state.drift = None
+    # 3. A deleted or cordoned parent applies nothing. A cordon does not stop the deletion.
+    if parent.cordoned and not parent.deleting:
+        return await reconcile_cordoned(run)
+    state.drift = None
     if parent.deleting:
-        state.note_answered()
-        return await finalize(ctx, state, hooks, partial(save_status, ctx, state, hooks.report))
-    if parent.cordoned:
-        state.note_completed()
-        result = await report_cordoned_access(ctx, state)
-        result.merge(await compare_if_due(ctx, state))
-        state.note_answered()
-        await save_status(ctx, state, hooks.report, cordoned=True)
-        return result
-    return await _run_steps(ctx, state, hooks, waves, units, interruption)
+        run.answer_request()
+        return await finalize(ctx, state, run.hooks, run.save)
 
+    # 4. Check what would fail for every unit, so that it is reported once.
+    intent = await check_preconditions(run, is_full=is_full)
+    if isinstance(intent, Problem):
+        return await reconcile_blocked(run, intent)
 
-async def _run_steps(
-    ctx: ReconcileContext, state: ParentState, hooks: Hooks, waves: Waves, units: Units, interruption: Interruption
-) -> Result:
-    async def save() -> None:
-        await save_status(ctx, state, hooks.report, working=True)
-        interruption.see(state.inventory.after(state.parent))  # the response can be ahead of the watch
+    # 5. Read, render, plan and write in batches. Pruning comes last, because only all batches together show what is unwanted.
+    units = requested_units(state, intent, ctx.scheduler.plan_context(state.parent).tenancy, triggered)
+    steps = await Steps(ctx, state, intent, waves, run.save_progress, units).run(run.interruption.is_due)
 
-    denial = await _impersonation_problem(ctx, state) if units is None or not state.is_fully_reconciled else None
-    try:
-        intent = await _prepare(ctx, state, hooks, denial)
-    except Problem as problem:
-        return await _report_blocked(ctx, state, hooks, problem, interruption)
+    # 6. Withdrawn access must not wait for steps that may never reach their pruning.
+    if _may_never_prune(steps.report) and any(map(is_binding, state.leaving)):
+        access = await forecast_access(ctx, state)
+        ended = await end_withdrawn_access(ctx, state, access, run.save_progress, run.interruption.is_due)
+        steps.requeues.merge(ended.result)
 
-    requested = requested_units(state, intent, ctx.scheduler.plan_context(state.parent).tenancy, units)
-    status_lagged, pruned = state.status_lags, state.pruned
-    steps = Steps(ctx, state, intent, waves, save, requested)
-    extent = Extent.ALL_IN_BATCHES if steps.requested is None else Extent.REQUESTED
-    report = await Loop(ctx.scheduler, state, steps.perform, interruption.is_due, extent).run()
-    state.inventory.expected = 0
-    if _may_never_prune(report) and any(map(is_binding, state.leaving)):
-        steps.result.merge(await revoke_early(ctx, state, save, interruption.is_due))
-
-    match report.stop:
+    # 7. Report how the steps have ended.
+    match steps.report.stop:
         case None:
-            await steps.revoke()
-            if report.repeat:
-                steps.result.requeue(WHOLE)
-            if not status_lagged and ctx.scheduler.has_backlog(state.parent) and _has_only_grown(steps, pruned):
-                steps.result.requeue(NO_UNIT)  # the status is written later, after the other parents' targets
-                return steps.result
-            return await _report_completed(ctx, state, hooks, waves, steps.result)
+            return await _complete(run, waves, steps)
         case Failed(error):
             raise error
         case ParentBlocked(cause):
-            return await _report_blocked(ctx, state, hooks, cause, interruption)
+            return await reconcile_blocked(run, cause)
         case _:
-            return await _report_interrupted(ctx, state, hooks)
-
-
-def _has_only_grown(steps: Steps, pruned: tuple[Pruned, ...]) -> bool:
-    """Whether a Ready parent has created recorded targets, and has nothing else to report. `pruned` is from before the steps."""
-    state = steps.state
-    is_plain = steps.requested is not None and state.rollout is None and state.ready[0] == "True"
-    has_problems = state.records.failed or state.revocations or any(state.last_plan.all_problems())
-    has_removals = state.leaving or state.pruned != pruned
-    return state.status_lags and is_plain and not (has_problems or has_removals or steps.result.after)
+            return await run.end_interrupted()
 
 
 def _may_never_prune(report: Report) -> bool:
@@ -154,99 +118,42 @@ def _may_never_prune(report: Report) -> bool:
     return report.repeat
 
 
-async def _report_completed(ctx: ReconcileContext, state: ParentState, hooks: Hooks, waves: Waves, result: Result) -> Result:
+async def _complete(run: Run, waves: Waves, steps: StepsResult) -> Result:
+    """After the last step, end the access in the bindings that remain, advance the rollout, and save the final status."""
+    ctx = run.ctx
+    state = run.state
+    result = steps.requeues
+
+    if steps.bindings.found or state.revocations:
+        access = WithdrawnAccess(current_owner(ctx, state), list(steps.bindings.found.values()))
+        ended = await end_withdrawn_access(ctx, state, access)
+        unchanged = {key: state.revocations[key] for key in steps.bindings.unplanned if key in state.records}
+        state.revocations = {**unchanged, **ended.remaining}
+        result.merge(ended.result)
+
+    if steps.report.repeat:
+        result.requeue(WHOLE)
+    if steps.has_only_added and ctx.scheduler.has_backlog(state.parent) and _can_report_later(state, result):
+        result.requeue(NO_UNIT)  # the status is written after the other parents' targets
+        return result
+
     if confirmed_records(state.parent, state.records):  # the annotation came together with the change
         result.requeue(WHOLE)
     result.requeue_after(WHOLE, poll_delay(ctx, state))
     result.merge(poll_removals(ctx, state))
 
-    unfinished = bool(state.retries.unwanted) or result.is_repeated
+    is_unfinished = bool(state.retries.unwanted) or result.is_repeated
     if not result.is_repeated:
-        state.note_answered()
-    result.merge(await waves.report(partial(save_status, ctx, state, hooks.report, working=unfinished)))
+        run.answer_request()
+    result.merge(await waves.report(partial(run.save, working=is_unfinished)))
     state.note_fully_reconciled()
-    state.note_completed()
+    state.was_interrupted = False
     state.use_saved_parent()
     return result
 
 
-async def _report_interrupted(ctx: ReconcileContext, state: ParentState, hooks: Hooks) -> Result:
-    """End an interrupted reconcile. The status records that no spec is applied completely."""
-    state.note_interrupted()
-    state.put_all(interrupted_removals(state.parent, state.records))
-    versions = (ctx.scheduler.latest(state.parent), state.inventory.after(state.parent))
-    if not any(map(is_deleted, versions)):
-        await save_status(ctx, state, hooks.report, working=True)
-    state.use_saved_parent()
-    result = Result()
-    result.requeue(WHOLE)
-    return result
-
-
-async def _impersonation_problem(ctx: ReconcileContext, state: ParentState) -> Problem | None:
-    """The problem of a parent whose ServiceAccount the controller may not impersonate. Raises Unavailable."""
-    if ctx.impersonation is None:
-        return None
-    parent = state.parent
-    accounts = ctx.scheduler.plan_context(parent).accounts
-    try:
-        identity = account(parent.intent(), parent.namespace, accounts)
-    except Problem:  # `_prepare` reports it
-        return None
-    fresh = bool(state.request.running) or state.ready[0] == "False"
-    if not accounts.refuses(identity) and await ctx.impersonation.is_allowed(identity, ctx.clock.monotonic(), fresh=fresh):
-        return None
-    choices = accounts if parent.kind.family is Family.NATIVE else Accounts()  # an instance cannot name a ServiceAccount
-    message = impersonation_denial(identity, parent.namespace, choices, "spec.serviceAccount")
-    return Blocked(Reason.IMPERSONATION_FAILED, message)
-
-
-async def _prepare(ctx: ReconcileContext, state: ParentState, hooks: Hooks, denial: Problem | None) -> Intent:
-    parent = state.parent
-    plan_ctx = ctx.scheduler.plan_context(parent)
-    intent = parent.intent()
-    if state.last_plan.validated_generation != parent.generation:  # once for each generation, even if a later check fails
-        await check_templates(plan_ctx, parent, intent)
-        state.note_checked()
-    if denial is not None:
-        raise denial
-    check_parent(plan_ctx, parent, intent, ctx.scheduler.dependencies)
-    await hooks.adopt(ctx, state)
-    return intent
-
-
-async def _report_blocked(
-    ctx: ReconcileContext, state: ParentState, hooks: Hooks, problem: Problem, interruption: Interruption
-) -> Result:
-    """Report a problem that blocks the whole parent.
-
-    Targets in namespaces that have left the scope are still pruned. Neither a dependency nor a denied impersonation delays
-    withdrawn access, which the controller may be able to revoke itself.
-    """
-    forecast = await forecast_bindings(ctx, state, can_render=problem.reason in _CAN_STILL_RENDER)
-    request = PlanRequest(ctx.clock.now(), recent=state.pruned)
-    plan_ctx = ctx.scheduler.plan_context(state.parent)
-    proposal = await propose_outside(plan_ctx, state.parent, state.records, request, forecast.removals)
-    state.accept_blocked(proposal)
-
-    outside, inside = forecast.split(proposal.plan)
-    keys = frozenset(decision.key for decision in outside.decisions)
-    save = partial(save_status, ctx, state, hooks.report, parent_problem=problem, outside=keys)
-    result = retry(state, WHOLE, [problem])
-    unfinished, requeues = await prune_bindings_of_people(ctx, state, forecast, inside, save, interruption.is_due)
-    result.merge(requeues)
-    result.merge(
-        await prune(ctx, state, outside, save, NO_APPLIES, stopped=interruption.is_due, planned_tenancy=plan_ctx.tenancy)
-    )
-    if interruption.is_due():
-        return await _report_interrupted(ctx, state, hooks)
-
-    waiting, requeues = await revoke(ctx, state, outside.owner, [*unfinished, *remaining_bindings(state, outside)])
-    result.merge(requeues)
-    result.merge(poll_removals(ctx, state))
-    state.note_revocations(waiting)
-    result.merge((forecast.waves or Waves(ctx, state)).pace_access())
-    state.note_completed()
-    state.note_answered()
-    await save()
-    return result
+def _can_report_later(state: ParentState, result: Result) -> bool:
+    """Whether a Ready parent has recorded its new targets in TargetRecords, and has nothing else to report."""
+    is_settled = state.rollout is None and state.ready[0] == "True" and not result.after
+    has_problems = state.records.failed or state.revocations or any(state.last_plan.all_problems())
+    return state.status_lags and is_settled and not has_problems and not state.leaving

@@ -1,5 +1,7 @@
 """Decides whether a reconcile answers the parent's request to reconcile."""
 
+from typing import NamedTuple
+
 import structlog
 
 from copyhold.apis.problems import Problem
@@ -12,17 +14,21 @@ from copyhold.policy.agenda.requests import handled_token, requested_token
 log = structlog.get_logger("copyhold")
 
 
-async def accept_request(ctx: ReconcileContext, state: ParentState) -> Result:
-    """Set `state.request.running` if this reconcile can answer. Otherwise, the result has the next attempt.
+class Request(NamedTuple):
+    """`token` is empty if this reconcile answers no request. `retry` has the next attempt for a postponed one."""
+
+    token: str
+    retry: Result
+
+
+async def accept_request(ctx: ReconcileContext, state: ParentState) -> Request:
+    """The request that this reconcile can answer.
 
     A full reconcile reads its sources from the API server, so only the cached tenancy can be older than the request.
     """
-    request = state.request
-    request.running = ""
     token = requested_token(state.parent)
-    result = Result()
-    if token in ("", request.completed or handled_token(state.parent)):
-        return result
+    if token in ("", state.request.completed or handled_token(state.parent)):
+        return Request("", Result())
 
     await_tenancy = ctx.scheduler.plan_context(state.parent).await_tenancy
     try:
@@ -30,9 +36,10 @@ async def accept_request(ctx: ReconcileContext, state: ParentState) -> Result:
             await await_tenancy()
     except Problem as problem:  # the reconcile still runs, because it may have to revoke access
         log.warning("request postponed", parent=str(state.parent), reason=str(problem.reason), message=str(problem))
-        result.requeue_after(NO_UNIT, retry_delay(problem, request.failures))
-        request.failures += 1
-    else:
-        request.running = token
-        request.failures = 0
-    return result
+        retry = Result()
+        retry.requeue_after(NO_UNIT, retry_delay(problem, state.request.failures))
+        state.request.failures += 1
+        return Request("", retry)
+
+    state.request.failures = 0
+    return Request(token, Result())

@@ -7,7 +7,7 @@ from copyhold.apis.record import SHARED
 from copyhold.policy.tenancy import BY_NAMESPACE, Tenancy, select, serves, terminating
 
 
-def joined_units(intent: Intent, world: Tenancy, recorded: Set[str], *, reserved: frozenset[str]) -> frozenset[str]:
+def new_namespaces(intent: Intent, world: Tenancy, recorded: Set[str], *, reserved: frozenset[str]) -> frozenset[str]:
     """The namespaces without a record, if they may get their targets before the others are planned. Raises like `select`.
 
     They may not if a rollout has to compare the inputs first. Nor may they if another namespace has left, because their

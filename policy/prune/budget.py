@@ -24,6 +24,7 @@ from copyhold.policy.ssa.payload import digest_of
 from copyhold.policy.state.records import settle
 from copyhold.policy.wording.lists import some
 
+_MINUTE = 60.0
 WINDOW = 3600.0  # seconds
 SHARE = 0.5
 FLOOR = 10
@@ -37,6 +38,17 @@ class Pruned:
     at: float
     count: int  # without those that a change in their own namespace has withdrawn
     data: int = 0  # all deletions of data
+
+
+def with_removals(recent: Sequence[Pruned], count: int, now: float, data: int = 0) -> tuple[Pruned, ...]:
+    """Add removals to the recent ones, and drop those that no longer count. `data` is the number of deletions of data."""
+    entries = tuple(entry for entry in recent if now - entry.at < WINDOW)
+    if not count and not data:
+        return entries
+    if entries and now - entries[-1].at < _MINUTE:  # at most one entry a minute keeps the status small
+        last = entries[-1]
+        return (*entries[:-1], Pruned(last.at, last.count + count, last.data + data))
+    return (*entries, Pruned(now, count, data))
 
 
 @value_class

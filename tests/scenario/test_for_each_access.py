@@ -422,7 +422,7 @@ def test_a_shared_binding_ends_with_its_items_while_the_reconcile_hangs(stage, m
     stage.ready(parent := distribute(stage, each(stage, central), *spaces))
     pause(stage, parent, each(stage), spaces)
     manager.idle()
-    monkeypatch.setattr("copyhold.manager.reconcile.prune.withdrawn_access.SLOW", 0.05)
+    monkeypatch.setattr("copyhold.manager.reconcile.early_revocation.SLOW", 0.05)
     faults.append(after(removed))
     for sharer in sharers:
         stage.delete(sharer)
@@ -456,7 +456,7 @@ def test_a_binding_waits_for_its_wave_if_a_slow_reconcile_starts_the_rollout_dur
     manager = stage.wrapped_manager(wrap)
     stage.ready(parent := distribute(stage, each(stage, binding("bob")), *spaces))
     manager.stop()
-    monkeypatch.setattr("copyhold.manager.reconcile.prune.withdrawn_access.SLOW", 0.05)
+    monkeypatch.setattr("copyhold.manager.reconcile.early_revocation.SLOW", 0.05)
     edit(stage, parent, each(stage), spaces, rollout=SLOWLY)
     manager.start()
     eventually(lambda: stage.read(parent)["status"].get("rollout", {}).get("waitingFor") == "Interval")
@@ -488,7 +488,7 @@ def test_a_shared_binding_waits_for_its_replacements_while_the_reconcile_hangs(s
     stage.ready(parent := distribute(stage, first, *spaces))
     pause(stage, parent, second, spaces)
     manager.idle()
-    monkeypatch.setattr("copyhold.manager.reconcile.prune.withdrawn_access.SLOW", 0.05)
+    monkeypatch.setattr("copyhold.manager.reconcile.early_revocation.SLOW", 0.05)
     faults.append(after(revoked))
     for sharer in sharers:
         change(stage, sharer, other="1")

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from dataclasses import field, replace
 
 from copyhold.apis.kind import Parent
-from copyhold.apis.meta import Key, older
+from copyhold.apis.meta import Key
 from copyhold.apis.reasons import Reason
 from copyhold.apis.values import value_class
 from copyhold.manager.reconcile.context import ReconcileContext, Result
@@ -13,27 +13,20 @@ from copyhold.manager.reconcile.plan.orphan_groups import match_orphans
 from copyhold.manager.reconcile.plan.planner import propose_nothing
 from copyhold.manager.reconcile.prune.consistent_reads import confirm_removals
 from copyhold.manager.reconcile.prune.evidence import Judged, gather, pass_gates
-from copyhold.manager.reconcile.prune.subjects import revoke
+from copyhold.manager.reconcile.prune.waits import OUTDATED_DELAY, delay_pruning, requeue_waiting
 from copyhold.manager.reconcile.read.live import read_parent
 from copyhold.manager.reconcile.read.plan_context import PlanRequest
 from copyhold.manager.reconcile.state.outcome import unit_of
 from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
 from copyhold.manager.reconcile.write.step import ApplyHooks, Save, apply_plan
-from copyhold.policy.kube.contents import is_binding
 from copyhold.policy.plan.decision import Decision
 from copyhold.policy.plan.order import Plan
-from copyhold.policy.prune.access import Unfinished
 from copyhold.policy.prune.confirmations import confirmed_records, is_confirmed
-from copyhold.policy.prune.containers import is_container
-from copyhold.policy.prune.evidence import NO_APPLIES, Applies, Evidence
+from copyhold.policy.prune.evidence import Applies, Evidence
 from copyhold.policy.prune.gates import BEFORE_READS, judge
 from copyhold.policy.prune.handover import SHORT_WAIT, needs_poll
 from copyhold.policy.prune.orphaning import orphan_groups
-from copyhold.policy.prune.timing import source_deadline
 from copyhold.policy.tenancy import Tenancy
-
-OUTDATED_DELAY = 1.0
-"""Seconds until the next reconcile, if a watch has not delivered the latest change yet."""
 
 
 async def record_choices(ctx: ReconcileContext, state: ParentState) -> None:
@@ -45,31 +38,8 @@ async def record_choices(ctx: ReconcileContext, state: ParentState) -> None:
     state.note_orphans(unmatched, orphan_groups(parent))
 
 
-async def prune_all(
-    ctx: ReconcileContext, state: ParentState, write: Save, *, fresh: bool = False, adjust: Callable[[Plan], Plan] | None = None
-) -> Result:
-    """Prune every target in the inventory. `fresh` reads the targets first, and `adjust` edits the judged plan."""
-    state.want(frozenset())
-    plan = await _plan(ctx, state, frozenset(state.records) if fresh else None)
-    result = await prune(ctx.without_delay(), state, plan, write, NO_APPLIES, adjust=adjust)
-
-    waiting, retries = await revoke(ctx, state, plan.owner, remaining_bindings(state, plan))
-    state.note_revocations(waiting)
-    result.merge(retries)
-    return result
-
-
-def remaining_bindings(state: ParentState, pruned: Plan) -> list[Unfinished]:
-    """The bindings that have passed through `prune`, and whose removal has failed or waits for more than a moment."""
-    bindings = (decision for decision in pruned.decisions if is_binding(decision.key) and decision.key in state.records)
-    return [
-        Unfinished(decision, state.records[decision.key].reason if decision.writes else decision.reason)
-        for decision in bindings
-        if decision.key not in state.retries.unwanted and decision.key not in state.in_flight
-    ]
-
-
-async def _plan(ctx: ReconcileContext, state: ParentState, stale: frozenset[Key] | None) -> Plan:
+async def plan_removals(ctx: ReconcileContext, state: ParentState, stale: frozenset[Key] | None) -> Plan:
+    """Plan the removal of all recorded targets. With `stale`, read only these again and plan only them."""
     request = PlanRequest(ctx.clock.now(), fresh=stale or frozenset(), only=stale)
     return (await propose_nothing(ctx.scheduler.plan_context(state.parent), state.parent, state.records, request)).plan
 
@@ -137,7 +107,7 @@ class Pruning:
         skipping_wave = {decision.key for decision in plan.decisions if decision.skips_wave}
 
         async def again(stale: frozenset[Key]) -> Plan:
-            fresh = await _plan(ctx, state, stale)  # it renders nothing, so it cannot tell which items have changed
+            fresh = await plan_removals(ctx, state, stale)  # it renders nothing, so it cannot tell which items have changed
             fresh = fresh.having(replace(each, skips_wave=each.key in skipping_wave) for each in fresh.decisions)
             fresh = self._adjusted(await self._pass_gates(judge(fresh, self.evidence, BEFORE_READS)))
             executed.extend(fresh.decisions)
@@ -150,10 +120,10 @@ class Pruning:
         executed.extend(plan.decisions)
         self.result.merge(delays)
         self.result.merge(await apply_plan(ctx, state, plan, ApplyHooks(self.write, again, stopped=self.stopped)))
-        self.result.merge(_requeue_waiting(ctx, state, executed))
+        self.result.merge(requeue_waiting(ctx, state, executed))
 
     def _without_started(self, plan: Plan) -> Plan:
-        """Drop the bindings that `revoke_early` has reached. In a slow reconcile, it runs beside the step "prune"."""
+        """Drop the bindings that the early revocation has reached. In a slow reconcile, it runs beside the step "prune"."""
         started = {key for key in self.evidence.people if key in self.state.in_flight or key not in self.state.records}
         return plan.having(decision for decision in plan.decisions if decision.key not in started) if started else plan
 
@@ -214,57 +184,6 @@ def _is_newly_confirmed(state: ParentState, removal: Decision) -> bool:
     return is_missing and is_confirmed(removal.item.record, Reason.PRUNE_BLOCKED)
 
 
-def poll_removals(ctx: ReconcileContext, state: ParentState) -> Result:
-    """Requeue the units that wait for the contents of a container, or for a deletion that no watch reports."""
-    records = state.records
-    index = ctx.scheduler.plan_context(state.parent).index
-    waiting = list(records.with_reason(Reason.CONTENTS_PENDING))
-    waiting += [record for record in records.with_reason(Reason.CONFIRMATION_PENDING) if is_container(record.key)]
-    terminating = {tally.key[:2] for tally in records.counts if tally.reason == Reason.TERMINATING}
-    if unwatched := {kind for kind in terminating if state.parent.deleting or not index.synced(*kind)}:
-        waiting += [record for record in records.with_reason(Reason.TERMINATING) if record.key[:2] in unwatched]
-
-    result = Result()
-    if state.parent.traits.in_controller:  # the library has its own back-off
-        delay = state.retries.poll_delay(ctx.clock.monotonic(), waiting=bool(waiting))
-        for unit in {WHOLE if state.parent.deleting else record.unit for record in waiting}:
-            result.requeue_after(unit, delay)
-    return result
-
-
-def _requeue_waiting(ctx: ReconcileContext, state: ParentState, decisions: list[Decision]) -> Result:
-    """Requeue the postponed removals whose wait can end without an event."""
-    result = Result()
-    index = ctx.scheduler.plan_context(state.parent).index
-    for decision in decisions:
-        if decision.reason == Reason.ORPHAN_UNMATCHED:
-            result.requeue_after(WHOLE, SHORT_WAIT)
-        if decision.reason == Reason.SOURCE_PENDING and (deadline := source_deadline(decision.item.record)):
-            result.requeue_after(unit_of(decision), max((deadline - ctx.clock.now()).total_seconds(), OUTDATED_DELAY))
-        if decision.reason != Reason.HANDOVER_PENDING or decision.item.live is None:
-            continue
-
-        key = decision.key
-        if not index.synced(key.group, key.kind):
-            result.requeue_after(WHOLE, SHORT_WAIT)
-        if (live := index.live(key)) and older(decision.item.live.version, live.version):
-            result.requeue(unit_of(decision))  # the target changed before its record was set to wait for a change
-    return result
-
-
 async def _is_current(ctx: ReconcileContext, parent: Parent) -> bool:
     live = await read_parent(ctx.cluster, parent)
     return live is not None and live.generation == parent.generation
-
-
-def delay_pruning(ctx: ReconcileContext, state: ParentState, plan: Plan) -> tuple[Plan, Result]:
-    """Postpone removals briefly, so that a target can move between two parents that are edited in either order."""
-    now = ctx.clock.monotonic()
-    result = Result()
-    decisions = []
-    for decision in plan.decisions:
-        if wait := state.retries.removal_wait(decision, now, ctx.settings.patience):
-            result.requeue_after(unit_of(decision), wait)
-        else:
-            decisions.append(decision)
-    return plan.having(decisions), result

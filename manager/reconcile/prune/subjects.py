@@ -1,7 +1,7 @@
 """Removes withdrawn people from the bindings that a reconcile could neither remove nor apply."""
 
 import asyncio
-from collections.abc import AsyncIterator, Callable, Iterable, Mapping
+from collections.abc import AsyncIterator, Callable, Mapping
 from dataclasses import replace
 
 import orjson
@@ -15,18 +15,16 @@ from copyhold.manager.common.logs import logger
 from copyhold.manager.common.pacing import gathered
 from copyhold.manager.reconcile.context import ReconcileContext, Result
 from copyhold.manager.reconcile.plan.peers import Peers
-from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.prune.unfinished_bindings import replacements_in
 from copyhold.manager.reconcile.read.actors import actor_for, proof_for
 from copyhold.manager.reconcile.read.bindings import read_binding, read_subjects
 from copyhold.manager.reconcile.read.live import resource_for
 from copyhold.manager.reconcile.read.plan_context import PlanContext
 from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
-from copyhold.policy.kube.contents import is_binding
-from copyhold.policy.plan.decision import PRUNES, Decision, Item, Owner, Verb
+from copyhold.policy.plan.decision import Decision, Owner
 from copyhold.policy.plan.subjects import (
     EDITOR,
     Person,
-    Replacements,
     Subjects,
     granted,
     patch_without_people,
@@ -35,7 +33,7 @@ from copyhold.policy.plan.subjects import (
     subjects_of,
     without_people,
 )
-from copyhold.policy.prune.access import AccessRule, Revocation, Unfinished, Verdict, is_unapplied
+from copyhold.policy.prune.access import AccessRule, Revocation, Unfinished, Verdict
 from copyhold.policy.prune.handover import SHORT_WAIT
 from copyhold.policy.prune.reserved import Reservations
 from copyhold.policy.render.producers.departure import departures
@@ -44,30 +42,7 @@ from copyhold.policy.ssa.payload import digest_of
 from copyhold.policy.wording.lists import some
 
 
-def unfinished_bindings(proposal: Proposal) -> list[Decision]:
-    """The decisions about the bindings that differ from their manifests or have none, apart from the removals."""
-    bindings = (decision for decision in proposal.plan.decisions if is_binding(decision.key) and decision.verb not in PRUNES)
-    bindings = (proposal.withheld.get(decision.key, decision) for decision in bindings)
-    decided = [decision for decision in bindings if decision.item.desired is None or is_unapplied(decision)]
-    return decided + unrendered_bindings(proposal.kept_records.values())
-
-
-def unrendered_bindings(records: Iterable[Record], has_left: Callable[[Record], bool] = lambda _record: False) -> list[Decision]:
-    """The decisions about the bindings among these targets, if nothing is known about them but whether they have left."""
-    bindings = (record for record in records if is_binding(record.key))
-    return [
-        Decision(Item(record.key, None, None, record, known=has_left(record)), Verb.SKIP, Reason.UNRESOLVED)
-        for record in bindings
-    ]
-
-
-def replacements_in(state: ParentState, bindings: Iterable[Unfinished]) -> Replacements:
-    """The new bindings among these. One that waits for its wave must not delay a removal that does not."""
-    desired = (decision.item.desired for decision, cause in bindings if cause != Reason.ROLLOUT_PENDING)
-    return Replacements(filter(None, desired), state.records)
-
-
-async def revoke(
+async def remove_withdrawn_people(
     ctx: ReconcileContext, state: ParentState, owner: Owner, bindings: list[Unfinished]
 ) -> tuple[dict[Key, Revocation], Result]:
     """End the access that need not wait. Returns the withdrawn access that remains."""

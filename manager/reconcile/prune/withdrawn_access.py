@@ -1,249 +1,144 @@
-"""The early revocation: ends withdrawn access outside the usual steps, while a parent is blocked or its reconcile is slow.
+"""Ends withdrawn access: a live binding names a user or a group that its parent no longer renders.
 
-Access is *withdrawn* if a live binding names a user or a group that the parent no longer renders. A cordoned parent only
-reports such access.
+`end_withdrawn_access` is the only function that does so outside the step "prune". Its callers differ in what they know:
+
+| When | The `WithdrawnAccess` comes from |
+| --- | --- |
+| after the steps, or after a parent's deletion | the bindings that the steps have left |
+| beside a slow reconcile, for a queued parent, or after failed steps | `forecast_access` |
+| while the parent is blocked | `blocked_access` |
+| while the parent is cordoned, which only reports it | `cordoned_access` |
 """
 
-import asyncio
-from collections.abc import AsyncIterator, Callable
-from contextlib import asynccontextmanager
-from dataclasses import dataclass, field, replace
+from collections.abc import Mapping, Sequence
+from dataclasses import field, replace
 
-from copyhold.apis.intent import Intent
 from copyhold.apis.meta import Key
-from copyhold.apis.problems import Problem
 from copyhold.apis.reasons import Reason
-from copyhold.apis.record import SHARED, PendingChange, Record
-from copyhold.manager.common.logs import logger
-from copyhold.manager.common.plan_memory import PlanMemory
+from copyhold.apis.values import value_class
 from copyhold.manager.reconcile.context import ReconcileContext, Result
-from copyhold.manager.reconcile.interruption import Interruption, Stopped, never
-from copyhold.manager.reconcile.plan.planner import owner_of, plan_units, propose_nothing, with_item_changes
-from copyhold.manager.reconcile.prune.step import Pruning, record_choices, remaining_bindings
-from copyhold.manager.reconcile.prune.subjects import replacements_in, revoke, unfinished_bindings, unrendered_bindings
-from copyhold.manager.reconcile.read.plan_context import PlanRequest, UnitProblem
-from copyhold.manager.reconcile.read.sources import Reads
-from copyhold.manager.reconcile.rollout.waves import Waves
-from copyhold.manager.reconcile.state.packed import unpacked
+from copyhold.manager.reconcile.interruption import Stopped, never
+from copyhold.manager.reconcile.prune.forecast import BindingForecast, forecast_bindings
+from copyhold.manager.reconcile.prune.step import Pruning, prune
+from copyhold.manager.reconcile.prune.subjects import remove_withdrawn_people
+from copyhold.manager.reconcile.prune.unfinished_bindings import remaining_bindings, replacements_in
 from copyhold.manager.reconcile.state.parent_state import ParentState
-from copyhold.manager.reconcile.state.selection import all_units
 from copyhold.manager.reconcile.write.step import Save, unsaved
-from copyhold.manager.transport.client import REVOKING
-from copyhold.policy.agenda.batching import forecast_size
 from copyhold.policy.kube.contents import is_binding
-from copyhold.policy.plan.changes import with_change, withdrawal
-from copyhold.policy.plan.decision import Decision, Owner, Verb
+from copyhold.policy.plan.decision import Owner
 from copyhold.policy.plan.order import Plan
-from copyhold.policy.prune.access import Unfinished
+from copyhold.policy.prune.access import Revocation, Unfinished
 from copyhold.policy.prune.budget import within_budget
-from copyhold.policy.prune.evidence import Applies
-from copyhold.policy.render.producers.departure import departures
+from copyhold.policy.prune.evidence import NO_APPLIES, Applies
 from copyhold.policy.tenancy import Tenancy
 
-SLOW = 20.0
-"""Seconds after which withdrawn access no longer waits for a running or a queued reconcile."""
+
+@value_class
+class DueRemovals:
+    """Removals from a forecast that the delete budget has counted. Only those of people's bindings are executed."""
+
+    forecast: BindingForecast
+    plan: Plan
 
 
-def has_bindings(state: ParentState) -> bool:
-    """Whether a parent with groups has a RoleBinding or a ClusterRoleBinding among its targets."""
-    traits = state.parent.traits
-    return traits.has_groups and any(is_binding(tally.key) for tally in state.records.counts)
+@value_class
+class DepartedTargets:
+    """The removals in units that have left the scope, and the cached tenancy from before their plan."""
+
+    plan: Plan
+    tenancy: Tenancy
 
 
-@dataclass(slots=True)
-class BindingForecast:
-    """What a full reconcile would do about the bindings of a parent."""
+@value_class
+class WithdrawnAccess:
+    """The bindings that may still grant withdrawn access."""
 
     owner: Owner
-    tenancy: Tenancy
-    bindings: list[Decision] = field(default_factory=list)  # see `unfinished_bindings`
-    removals: list[Decision] = field(default_factory=list)  # of all kinds, for the delete budget; none without a binding
-    has_left: Callable[[Record], bool] = lambda _record: False  # whether a target's unit has left the scope
-    postponed: Callable[[Decision], bool] = lambda _decision: False  # whether it waits for its wave
-    waves: Waves | None = None  # the rollout from which `postponed` comes; a blocked parent continues it with `pace_access`
-
-    def split(self, plan: Plan) -> tuple[Plan, Plan]:
-        """The decisions that any blocked parent executes, and the removals in units that are still in the scope."""
-        inside = {removal.key for removal in plan.removals if removal.item.record and not self.has_left(removal.item.record)}
-        inside.intersection_update(removal.key for removal in self.removals)
-        outside = plan.having(decision for decision in plan.decisions if decision.key not in inside)
-        return outside, plan.having(removal for removal in plan.removals if removal.key in inside)
-
-    def unfinished(self, decision: Decision) -> Unfinished:
-        """A decision that is not executed now, with the cause for which a full reconcile would skip it too, if any."""
-        if self.postponed(decision):
-            return Unfinished(decision, Reason.ROLLOUT_PENDING)
-        return Unfinished(decision, Reason.WAITING if decision.writes else decision.reason)
+    staying: Sequence[Unfinished]  # they are neither applied nor removed now
+    due: DueRemovals | None = None
+    departed: DepartedTargets | None = None
+    units_to_apply: frozenset[str] = frozenset()  # a concurrent step may have had a newer manifest of their bindings
 
 
-async def forecast_bindings(ctx: ReconcileContext, state: ParentState, *, can_render: bool = True) -> BindingForecast:
-    """Plan all units without changing a target or a record."""
-    plan_ctx = ctx.scheduler.plan_context(state.parent)
-    forecast = BindingForecast(owner_of(state.parent, state.last_plan.identity), plan_ctx.tenancy)
-    if not has_bindings(state):
-        return forecast
-    if state.parent.deleting:
-        bindings = frozenset(filter(is_binding, state.records))
-        plan = (await propose_nothing(plan_ctx, state.parent, state.records, PlanRequest(ctx.clock.now(), only=bindings))).plan
-        return BindingForecast(plan.owner, plan_ctx.tenancy, removals=list(plan.removals))
+@value_class
+class EndedAccess:
+    """The access that remains, and the requeues. If the work was stopped, nothing is known about the remaining access."""
 
-    try:
-        intent = state.parent.intent()
-        forecast.has_left = departures(intent, plan_ctx.tenancy, plan_ctx.reserved)
-        if can_render:
-            return await _plan_all(ctx, state, intent)
-    except Problem as problem:
-        logger().warning("bindings not planned", parent=str(state.parent), reason=str(problem.reason), message=str(problem))
-    forecast.bindings = unrendered_bindings(state.records.values(), forecast.has_left)
-    return forecast
+    result: Result
+    remaining: Mapping[Key, Revocation] = field(default_factory=dict)
+    was_stopped: bool = False
 
 
-async def _plan_all(ctx: ReconcileContext, state: ParentState, intent: Intent) -> BindingForecast:
-    plan_ctx = ctx.scheduler.plan_context(state.parent)
-    if plan_ctx.memory is not None:  # a revocation has the same limit, but waits for no other plan
-        plan_ctx = replace(plan_ctx, memory=PlanMemory(plan_ctx.memory.most))
-    units = sorted(all_units(plan_ctx, state, intent))
-    size = forecast_size(intent, state.records, state.inventory.layout)
-    reads = Reads()
-    wanted = set[Key]()
-    bindings = []
-    removals: list[Decision] = []
-    item_digests: dict[tuple[str, str], str] = {}
-    problems: list[UnitProblem] = []
-    # The targets of several units that may be pruned if no batch renders them: no invalid Tenant or failure can hide them.
-    certain_shared = set(() if plan_ctx.tenancy.unclear or plan_ctx.tenancy.unknown else state.records.of((SHARED,)))
-    for at in range(0, len(units), size):
-        request = PlanRequest(ctx.clock.now(), frozenset(units[at : at + size]))
-        proposal = await plan_units(plan_ctx, state.parent, intent, state.records, request, reads)
-        state.add_sources(proposal.sources.keys() - state.last_plan.sources.keys())
-        wanted |= proposal.wanted
-        item_digests |= proposal.item_digests
-        bindings += unfinished_bindings(proposal)
-        removals += proposal.plan.removals
-        problems += proposal.problems
-        certain_shared -= proposal.unresolved
+async def end_withdrawn_access(
+    ctx: ReconcileContext, state: ParentState, access: WithdrawnAccess, save: Save = unsaved, stopped: Stopped = never
+) -> EndedAccess:
+    """End the access that need not wait. Raises the problems of saving, and of reading other parents."""
+    result = Result()
+    staying = list(access.staying)
+    for unit in access.units_to_apply:
+        result.requeue(unit)
 
-    # No single batch shows that a shared target is unwanted. A concurrent reconcile may have added one that no batch has seen.
-    shared = {key: state.records[key] for key in state.records.of((SHARED,)) if key not in wanted}
-    kept = [shared.pop(key) for key in sorted(shared.keys() - certain_shared)]
-    proposal = await propose_nothing(plan_ctx, state.parent, shared, PlanRequest(ctx.clock.now()))
-    together = proposal.plan.having((*bindings, *proposal.plan.removals))  # a replacement may have to skip its wave too
-    with_items = with_item_changes(together, state.parent, intent, item_digests, problems).decisions
-    bindings = [decision for decision in with_items if decision.key not in shared] + unrendered_bindings(kept)
-    removals += [decision for decision in with_items if decision.key in shared]
+    # 1. Delete the bindings of people. They come first, so that no other removal delays them.
+    if access.due is not None:
+        undeleted, requeues = await _delete_bindings(ctx, state, access.due, staying, save, stopped)
+        staying += undeleted
+        result.merge(requeues)
 
-    forecast = BindingForecast(proposal.plan.owner, plan_ctx.tenancy, bindings)
-    forecast.has_left = departures(intent, plan_ctx.tenancy, plan_ctx.reserved)
-    removals = [removal for removal in removals if removal.key not in wanted]
-    if any(is_binding(removal.key) for removal in removals):
-        forecast.removals = [_with_recorded_number(state, removal) for removal in removals]
-    if forecast.bindings or forecast.removals:
-        forecast.waves = Waves(ctx, state)
-        forecast.postponed = await forecast.waves.forecast(intent, reads)
-    return forecast
+    # 2. Prune the units that have left the scope, because their bindings need no edit once they are deleted.
+    if (departed := access.departed) is not None:
+        result.merge(await prune(ctx, state, departed.plan, save, NO_APPLIES, stopped=stopped, planned_tenancy=departed.tenancy))
+        staying += remaining_bindings(state, departed.plan)
+
+    # 3. Remove the withdrawn people from each binding that stays, unless a newer spec may name them again.
+    if stopped():
+        return EndedAccess(result, was_stopped=True)
+    remaining, requeues = await remove_withdrawn_people(ctx, state, access.owner, staying)
+    result.merge(requeues)
+    return EndedAccess(result, remaining)
 
 
-def _with_recorded_number(state: ParentState, removal: Decision) -> Decision:
-    """The removal with the `PendingChange.number` of its record. Only a plan that applies the change may assign a new one."""
-    stored = withdrawal(state.records.get(removal.key)) or PendingChange()
-    return with_change(removal, (withdrawal(removal.item.record) or stored)._replace(number=stored.number))
-
-
-async def report_cordoned_access(ctx: ReconcileContext, state: ParentState) -> Result:
-    """Find the access that a cordoned parent has withdrawn. Nothing is written."""
-    forecast = await forecast_bindings(ctx, state)
-    decisions = (decision for decision in (*forecast.bindings, *forecast.removals) if is_binding(decision.key))
-    waiting, result = await revoke(ctx, state, forecast.owner, [Unfinished(decision, Reason.CORDONED) for decision in decisions])
-    state.note_revocations(waiting)
-    return result
-
-
-async def prune_bindings_of_people(
-    ctx: ReconcileContext, state: ParentState, forecast: BindingForecast, budgeted: Plan, save: Save, stopped: Stopped
+async def _delete_bindings(
+    ctx: ReconcileContext, state: ParentState, due: DueRemovals, staying: Sequence[Unfinished], save: Save, stopped: Stopped
 ) -> tuple[list[Unfinished], Result]:
-    """Of the `budgeted` removals, execute only those of people's bindings. Returns the bindings that are left for `revoke`."""
-    unfinished = list(map(forecast.unfinished, forecast.bindings))
-    plan = budgeted.having(decision for decision in budgeted.decisions if is_binding(decision.key))
-    applies = Applies((), forecast.has_left, forecast.postponed, replacements_in(state, unfinished))
+    """Execute the due removals of people's bindings. Returns the due bindings that still exist."""
+    forecast = due.forecast
+    plan = due.plan.having(decision for decision in due.plan.decisions if is_binding(decision.key))
+    applies = Applies((), forecast.has_left, forecast.postponed, replacements_in(state, staying))
 
     pruning = replace(await Pruning.of(ctx, state, plan, save, applies, forecast.tenancy), stopped=stopped)
     of_people, others = pruning.split(plan)
     await pruning.execute(of_people)
-    return [*unfinished, *remaining_bindings(state, of_people), *map(forecast.unfinished, others.decisions)], pruning.result
+    return [*remaining_bindings(state, of_people), *map(forecast.unfinished, others.decisions)], pruning.result
 
 
-async def revoke_early(ctx: ReconcileContext, state: ParentState, save: Save, stopped: Stopped) -> Result:
-    """End the withdrawn access that the steps of this reconcile have not reached. A later step reports what remains."""
+async def forecast_access(ctx: ReconcileContext, state: ParentState) -> WithdrawnAccess:
+    """Plan all units, to find the withdrawn access that the steps have not reached."""
     forecast = await forecast_bindings(ctx, state)
     removals = Plan(forecast.owner, tuple(forecast.removals))
     if not state.parent.deleting:
         removals = within_budget(removals, state.parent, state.records, state.pruned, ctx.clock.now(), forecast.has_left).plan
+
     # The steps record the removals that wait. These decisions may be older, and would overwrite those records.
     due = removals.having(removal for removal in removals.decisions if not forecast.postponed(removal))
-    unfinished, result = await prune_bindings_of_people(ctx, state, forecast, due, save, stopped)
-    if not stopped():
-        await revoke(ctx, state, forecast.owner, unfinished)
-    for decision in forecast.bindings:
-        if decision.writes and decision.item.record and not forecast.postponed(decision):
-            result.requeue(decision.source.unit)  # a concurrent step may have had a newer manifest
-    return result
+    updates = (decision for decision in forecast.bindings if decision.writes and decision.item.record)
+    return WithdrawnAccess(
+        forecast.owner,
+        staying=list(map(forecast.unfinished, forecast.bindings)),
+        due=DueRemovals(forecast, due),
+        units_to_apply=frozenset(update.source.unit for update in updates if not forecast.postponed(update)),
+    )
 
 
-async def revoke_early_without_saving(ctx: ReconcileContext, state: ParentState) -> Result:
-    """`revoke_early` for a parent whose reconcile is queued or slow. That reconcile saves the records."""
-    parent = state.parent
-    if parent.kind.finalizer not in parent.finalizers or (parent.cordoned and not parent.deleting):
-        return Result()
-    stopped = never if parent.deleting else Interruption(ctx.scheduler, state).is_due
-    await record_choices(ctx, state)
-    return await revoke_early(ctx.without_delay(), state, unsaved, stopped)
+def blocked_access(forecast: BindingForecast, departed: DepartedTargets, in_scope: Plan) -> WithdrawnAccess:
+    """The access of a blocked parent. `in_scope` has the removals in the units that it still selects."""
+    staying = list(map(forecast.unfinished, forecast.bindings))
+    return WithdrawnAccess(departed.plan.owner, staying, DueRemovals(forecast, in_scope), departed)
 
 
-async def _revoke_for_next_spec(ctx: ReconcileContext, state: ParentState, interruption: Interruption) -> bool:
-    """If a newer spec interrupts the steps, end its withdrawn access, and return True.
-
-    The writes that have started may still take minutes, so the next reconcile would come too late.
-    """
-    latest = ctx.scheduler.latest(state.parent)
-    if latest is None or latest.generation <= state.parent.generation:
-        return False
-    next_state = replace(state, parent=unpacked(latest))  # the two share their records
-    forecast = await forecast_bindings(ctx, next_state)
-    if forecast.removals or any(decision.verb == Verb.APPLY for decision in forecast.bindings):
-        interruption.insist()
-    if not interruption.is_due():  # the steps could still apply the previous subjects
-        return False
-
-    await revoke_early_without_saving(ctx, next_state)
-    return True
-
-
-@asynccontextmanager
-async def revoking_if_slow(ctx: ReconcileContext, state: ParentState, interruption: Interruption) -> AsyncIterator[Result]:
-    """Revoke periodically beside a reconcile, whose requests may hang in a webhook or wait for a connection."""
-    result = Result()
-    if not has_bindings(state) or not state.parent.traits.in_controller:
-        yield result
-        return
-
-    async def repeat() -> None:
-        REVOKING.set(True)  # the hanging writes may have all other connections
-        while True:
-            await asyncio.sleep(SLOW)
-            try:
-                async with revoking:
-                    if not await _revoke_for_next_spec(ctx, state, interruption):
-                        result.merge(await revoke_early_without_saving(ctx, state))
-            except Problem as problem:
-                logger().warning("access not revoked", parent=str(state.parent), reason=str(problem.reason), message=str(problem))
-
-    revoking = asyncio.Lock()
-    task = asyncio.create_task(repeat())
-    try:
-        yield result
-        await revoking.acquire()  # so that no response is lost
-        if task.done():
-            task.result()  # raises the error of a bug
-    finally:
-        task.cancel()
-        await asyncio.gather(task, return_exceptions=True)
+async def cordoned_access(ctx: ReconcileContext, state: ParentState) -> WithdrawnAccess:
+    """The access of a cordoned parent. All of it waits, so nothing is written."""
+    forecast = await forecast_bindings(ctx, state)
+    decisions = (*forecast.bindings, *forecast.removals)
+    return WithdrawnAccess(
+        forecast.owner, [Unfinished(decision, Reason.CORDONED) for decision in decisions if is_binding(decision.key)]
+    )

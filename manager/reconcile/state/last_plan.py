@@ -53,7 +53,7 @@ class AllExcept(Set[Key]):
 
 @value_class
 class LastPlan:
-    """The results of the most recent plans of a parent. Only the methods of `ParentState` replace it."""
+    """The results of the most recent plans of a parent."""
 
     problems: Mapping[str, Sequence[UnitProblem]] = field(default_factory=dict)  # by unit
     sources: Mapping[Source, frozenset[str]] = field(default_factory=dict)  # the units that read each source
@@ -68,7 +68,6 @@ class LastPlan:
     unmatched: Mapping[Key, str] = field(default_factory=dict)  # the targets whose group may now orphan them, and why
     orphan_groups: str = ""  # the digest of the groups with Orphan, if all records are matched
     reconciled_generation: int = 0  # the generation of the last full reconcile; a partial reconcile requires it to be current
-    validated_generation: int = 0  # the generation whose templates and conditions passed validation
 
     def all_problems(self) -> Iterator[UnitProblem]:
         """The problems of all units."""

@@ -23,18 +23,15 @@ from copyhold.policy.plan.dependencies import Tolerated, tolerated_failures
 from copyhold.policy.plan.order import Plan
 from copyhold.policy.plan.ownership.unchanged_orphans import MAX_ORPHANS
 from copyhold.policy.prune.access import Revocation
-from copyhold.policy.prune.budget import WINDOW, LimitedPlan, Pruned
+from copyhold.policy.prune.budget import Pruned
 from copyhold.policy.prune.evidence import InventoryView
 from copyhold.policy.record_index import RecordIndex, indexed
-from copyhold.policy.render.hints import ScopeHints
 from copyhold.policy.report.drift import Drift
 from copyhold.policy.rollout.blocked import AccessWaves
 from copyhold.policy.rollout.progress import Progress
 
 WHOLE = "*"
 """The unit name that means all units of a parent."""
-
-MINUTE = 60.0
 
 
 @value_class
@@ -59,10 +56,9 @@ class RolloutState:
 
 @dataclass(slots=True)
 class RequestState:
-    """The tokens of the requests to reconcile."""
+    """The requests to reconcile."""
 
-    running: str = ""  # the running reconcile answers it
-    completed: str = ""  # the next final status repeats it
+    completed: str = ""  # the token that the next final status repeats
     failures: int = 0  # consecutive attempts to confirm the cache
 
 
@@ -100,7 +96,8 @@ class ParentState:
     health: dict[Key, Checked] = field(default_factory=dict)  # every change of these targets triggers a reconcile
     rollout: RolloutState | None = None
     is_watched: bool = False  # the controller has waited for the watches on the recorded targets
-    was_interrupted: bool = False
+    was_interrupted: bool = False  # the last reconcile has not reached its report
+    validated_generation: int = 0  # its templates and conditions are valid
     status_lags: bool = False  # the TargetRecords have new targets that the status does not count yet
     revocations: Mapping[Key, Revocation] = field(default_factory=dict)  # the withdrawn access that remains
     access_waves: AccessWaves | None = None  # while a dependency blocks a rollout
@@ -150,14 +147,6 @@ class ParentState:
         record = self.records.get(key)
         return record is None or bool(record.gone)
 
-    def note_watched(self) -> None:
-        """The controller has waited for the watches on the recorded targets."""
-        self.is_watched = True
-
-    def note_checked(self) -> None:
-        """The templates and conditions of this generation are valid."""
-        self.last_plan = replace(self.last_plan, validated_generation=self.parent.generation)
-
     def note_fully_reconciled(self) -> None:
         """All units of this generation are reconciled."""
         self.last_plan = replace(self.last_plan, reconciled_generation=self.parent.generation)
@@ -170,14 +159,6 @@ class ParentState:
         """A change of the parent has interrupted the reconcile."""
         self.was_interrupted = True
         self.require_full_reconcile()
-
-    def note_completed(self) -> None:
-        """The reconcile has reached its report."""
-        self.was_interrupted = False
-
-    def note_answered(self) -> None:
-        """The reconcile has done all that a request to reconcile asks for, so the next final status answers it."""
-        self.request.completed = self.request.running or self.request.completed
 
     def note_tolerated(self, status: Mapping[str, Any]) -> None:
         """Update `tolerated` from a status that describes the present records."""
@@ -196,15 +177,6 @@ class ParentState:
     def note_missing_accounts(self, accounts: Iterable[str], now: datetime) -> None:
         """Exactly these ServiceAccounts are missing now."""
         self.missing_accounts = {name: self.missing_accounts.get(name, now) for name in accounts}
-
-    def note_revocations(self, waiting: Mapping[Key, Revocation], unchecked: Set[Key] = frozenset()) -> None:
-        """This withdrawn access remains. The earlier results still apply to the `unchecked` bindings."""
-        earlier = {key: self.revocations[key] for key in unchecked if key in self.records}
-        self.revocations = {**earlier, **waiting}
-
-    def note_deleted_without_finalizer(self, last: Parent) -> None:
-        """The parent was deleted in this version, while it had no finalizer."""
-        self.deleted_without_finalizer = last
 
     def want(self, keys: Set[Key], identity: Identity | None = None) -> None:
         """Only these targets are wanted, and this ServiceAccount applies them."""
@@ -244,20 +216,6 @@ class ParentState:
             wanted=frozenset(self.records) if proposal.frozen else proposal.wanted,
             instances=proposal.instances,
         )
-
-    def accept_blocked(self, proposal: Proposal) -> None:
-        """Accept the plan of a blocked parent, which renders nothing."""
-        self.rollout = None
-        self.last_plan = replace(
-            self.last_plan, problems={}, reconciled_generation=0, budget_message=proposal.prune_message, hints=ScopeHints()
-        )
-        self.put_all(proposal.kept_records)
-        self.put_removals(proposal.plan)
-
-    def accept_budget(self, limited: LimitedPlan) -> None:
-        """Record the verdict of the delete budget on all removals."""
-        self.put_all(limited.records)
-        self.last_plan = replace(self.last_plan, budget_message=limited.message)
 
     def use_saved_parent(self) -> None:
         """Continue with the response to the last save, so that the next reconcile sees it even if the watch lags."""
@@ -299,20 +257,6 @@ class ParentState:
         self.inventory.catch_up_with(self.parent)
         self.status_lags = await self.inventory.write_shards(self.records)
         return self.status_lags
-
-    def drop_expired_removals(self, now: float) -> None:
-        """Drop the removals that are older than the window of the delete budget."""
-        self.pruned = tuple(entry for entry in self.pruned if now - entry.at < WINDOW)
-
-    def count_pruned(self, count: int, now: float, data: int = 0) -> None:
-        """Record removals for the delete budget, and drop the expired ones. `data` is the number of deletions of data."""
-        self.drop_expired_removals(now)
-        recent = list(self.pruned)
-        if (count or data) and recent and now - recent[-1].at < MINUTE:  # at most one entry a minute keeps the status small
-            recent[-1] = Pruned(recent[-1].at, recent[-1].count + count, recent[-1].data + data)
-        elif count or data:
-            recent.append(Pruned(now, count, data))
-        self.pruned = tuple(recent)
 
     def note_ready(self, status: str, message: str) -> bool:
         """Record the Ready condition. Returns whether it changed."""

@@ -39,7 +39,7 @@ from copyhold.policy.plan.decision import PRUNES, Decision, Verb
 from copyhold.policy.plan.order import Plan
 from copyhold.policy.plan.postponing.contest import is_repair
 from copyhold.policy.plan.postponing.settling import is_rewrite
-from copyhold.policy.prune.budget import deletes_data, uses_budget
+from copyhold.policy.prune.budget import deletes_data, uses_budget, with_removals
 from copyhold.policy.state.records import pending_record
 from copyhold.policy.write.backoff import STALE_STEP
 
@@ -223,7 +223,7 @@ async def _execute(
     finally:
         state.in_flight.difference_update(decision.key for decision in plan.writes)
 
-    state.count_pruned(outcomes.pruned, ctx.clock.now().timestamp(), outcomes.data)
+    state.pruned = with_removals(state.pruned, outcomes.pruned, ctx.clock.now().timestamp(), outcomes.data)
     for unit, problem in (*await restarts.run(outcomes.result), *await checks.run()):
         outcomes.failed.setdefault(unit, []).append(problem)
     unfinished = {unit_of(decision) for decision in plan.decisions if decision.key in outcomes.stale} if outcomes.stale else set()

@@ -23,7 +23,8 @@ from copyhold.manager.reconcile.context import ReconcileContext, Result
 from copyhold.manager.reconcile.finalize import give_up_without_account
 from copyhold.manager.reconcile.interruption import Interruption
 from copyhold.manager.reconcile.plan.planner import Proposal
-from copyhold.manager.reconcile.prune.step import prune, prune_all
+from copyhold.manager.reconcile.prune.all_targets import prune_all
+from copyhold.manager.reconcile.prune.step import prune
 from copyhold.manager.reconcile.read.rendered_instance import RenderedInstance
 from copyhold.manager.reconcile.report.events import emit_ready_event
 from copyhold.manager.reconcile.state.inventory import without_inventory

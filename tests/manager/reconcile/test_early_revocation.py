@@ -10,12 +10,12 @@ from copyhold.apis.problems import Invalid, Unavailable
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import PendingChange
 from copyhold.manager.common.plan_memory import PlanMemory
+from copyhold.manager.reconcile.early_revocation import revoke_early, revoking_if_slow
 from copyhold.manager.reconcile.interruption import Interruption
-from copyhold.manager.reconcile.prune import withdrawn_access as early_revocation
-from copyhold.manager.reconcile.prune.withdrawn_access import revoke_early_without_saving, revoking_if_slow
+from copyhold.manager.reconcile.prune import forecast
 from copyhold.manager.transport.client import REVOKING
 from copyhold.policy.plan.decision import Decision, Item, Verb
-from copyhold.policy.prune.budget import FLOOR
+from copyhold.policy.prune.budget import FLOOR, with_removals
 from copyhold.policy.settings import ControllerSettings
 from copyhold.policy.tenancy import tenancy
 from tests.support.build import ME, OTHER, parent, record
@@ -40,7 +40,7 @@ def small_batches(monkeypatch):
 
 
 async def queued(scene):
-    return await revoke_early_without_saving(scene.ctx, scene.current)
+    return await revoke_early(scene.ctx, scene.current)
 
 
 async def blocked(scene):
@@ -51,7 +51,7 @@ async def blocked(scene):
 async def slow(scene, interruption=None):
     """A reconcile that hangs until a revocation has started beside it."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("copyhold.manager.reconcile.prune.withdrawn_access.SLOW", 0)
+        patch.setattr("copyhold.manager.reconcile.early_revocation.SLOW", 0)
         interruption = interruption or Interruption(scene.ctx.scheduler, scene.current)
         async with revoking_if_slow(scene.ctx, scene.current, interruption) as result:
             await asyncio.sleep(0)
@@ -128,7 +128,7 @@ async def test_a_deleted_parent_revokes_without_a_delay_or_a_budget(cordoned):
     scene = Reconciling()
     await scene.start(BOTH, SETTINGS)
     scene.ctx = replace(scene.ctx, settings=ControllerSettings(patience=5.0))
-    scene.current.count_pruned(FLOOR, NOW.timestamp())
+    scene.current.pruned = with_removals((), FLOOR, NOW.timestamp())
     scene.edit(metadata={"deletionTimestamp": ENDED}, cordoned=cordoned)
     await queued(scene)
     assert (scene.names(), scene.cluster.sent) == ({"settings"}, [("delete", ACCOUNT, ME)])
@@ -138,7 +138,7 @@ async def test_a_deleted_parent_revokes_without_a_delay_or_a_budget(cordoned):
 async def test_the_delete_budget_does_not_delay_the_binding_of_a_person(run):
     scene = Reconciling()
     await scene.start(BOB, SETTINGS, config_map("old"))
-    scene.current.count_pruned(FLOOR - 1, NOW.timestamp())
+    scene.current.pruned = with_removals((), FLOOR - 1, NOW.timestamp())
     scene.edit(SETTINGS)
     await run(scene)
     assert (scene.access(), [verb for verb, *_ in scene.cluster.sent]) == (set(), ["delete"])
@@ -268,7 +268,7 @@ async def test_the_delete_budget_allows_half_of_a_large_parent(run):
     scene = Reconciling()
     staying = [config_map(f"map-{number}") for number in range(FLOOR + 1)]
     await scene.start(BOB, *staying)
-    scene.current.count_pruned(FLOOR, NOW.timestamp())
+    scene.current.pruned = with_removals((), FLOOR, NOW.timestamp())
     scene.edit(*staying)
     await run(scene)
     assert not scene.access()
@@ -304,14 +304,14 @@ async def test_a_binding_of_several_namespaces_stays_if_only_the_first_batch_ren
 async def test_shared_removals_are_compared_with_the_items_of_all_batches(monkeypatch):
     scene = Reconciling(DEV, PROD)
     await scene.start(BOTH)
-    plan_units = early_revocation.plan_units
+    plan_units = forecast.plan_units
 
     async def with_an_item(*arguments):
         proposal = await plan_units(*arguments)
         return replace(proposal, item_digests={(unit.key, "g"): "f/1" for unit in proposal.rendered})
 
-    monkeypatch.setattr(early_revocation, "plan_units", with_an_item)
-    monkeypatch.setattr(early_revocation, "with_item_changes", marking := Mock(wraps=early_revocation.with_item_changes))
+    monkeypatch.setattr(forecast, "plan_units", with_an_item)
+    monkeypatch.setattr(forecast, "with_item_changes", marking := Mock(wraps=forecast.with_item_changes))
     await queued(scene)
     assert marking.call_args.args[1].uid == ME
     assert marking.call_args.args[3].keys() == {(DEV, "g"), (PROD, "g")}
@@ -320,4 +320,4 @@ async def test_shared_removals_are_compared_with_the_items_of_all_batches(monkey
 def test_a_forecast_keeps_the_cause_of_a_removal_but_not_its_number():
     planned = record(BINDING, change=PendingChange(7, follows=True))
     removal = Decision(Item(BINDING.key, None, None, planned), Verb.REMOVE, Reason.DELETING)
-    assert early_revocation._with_recorded_number(Mock(records={}), removal).item.record.change == PendingChange(follows=True)
+    assert forecast._with_recorded_number(Mock(records={}), removal).item.record.change == PendingChange(follows=True)

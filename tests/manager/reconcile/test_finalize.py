@@ -16,7 +16,7 @@ from copyhold.manager.reconcile.finalize import (
     prune_without_finalizer,
 )
 from copyhold.manager.reconcile.hooks import NATIVE
-from copyhold.manager.reconcile.prune.step import prune_all
+from copyhold.manager.reconcile.prune.all_targets import prune_all
 from copyhold.manager.reconcile.state.parent_state import WHOLE
 from copyhold.policy.prune.confirmations import waiting_digest
 from copyhold.policy.tenancy import TenantSource

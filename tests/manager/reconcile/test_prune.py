@@ -9,14 +9,10 @@ from copyhold.apis.meta import CONFIRM_PRUNE, FINALIZER, MANAGED
 from copyhold.apis.problems import Unavailable
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import PendingChange
-from copyhold.manager.reconcile.prune.step import (
-    OUTDATED_DELAY,
-    poll_removals,
-    prune,
-    prune_all,
-    record_choices,
-    remaining_bindings,
-)
+from copyhold.manager.reconcile.prune.all_targets import prune_all
+from copyhold.manager.reconcile.prune.step import prune, record_choices
+from copyhold.manager.reconcile.prune.unfinished_bindings import remaining_bindings
+from copyhold.manager.reconcile.prune.waits import OUTDATED_DELAY, poll_removals
 from copyhold.manager.reconcile.state.parent_state import WHOLE
 from copyhold.policy.prune.confirmations import delays, is_confirmed
 from copyhold.policy.prune.evidence import NO_APPLIES

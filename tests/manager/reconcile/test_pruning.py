@@ -18,8 +18,11 @@ from copyhold.manager.reconcile.hooks import NATIVE
 from copyhold.manager.reconcile.plan.orphan_groups import match_orphans
 from copyhold.manager.reconcile.plan.peers import Peers, _can_join
 from copyhold.manager.reconcile.plan.unresolved import is_certainly_unwanted
-from copyhold.manager.reconcile.prune.step import OUTDATED_DELAY, prune, prune_all, record_choices
-from copyhold.manager.reconcile.prune.subjects import _remove_people, unrendered_bindings
+from copyhold.manager.reconcile.prune.all_targets import prune_all
+from copyhold.manager.reconcile.prune.step import prune, record_choices
+from copyhold.manager.reconcile.prune.subjects import _remove_people
+from copyhold.manager.reconcile.prune.unfinished_bindings import unrendered_bindings
+from copyhold.manager.reconcile.prune.waits import OUTDATED_DELAY
 from copyhold.manager.reconcile.render.desired import Rendering
 from copyhold.manager.reconcile.state.parent_state import WHOLE
 from copyhold.policy.account import Accounts

@@ -7,8 +7,8 @@ import pytest
 
 from copyhold.apis.problems import Invalid, Unavailable
 from copyhold.apis.reasons import Reason
-from copyhold.manager.reconcile.prune.subjects import revoke
-from copyhold.manager.reconcile.prune.withdrawn_access import forecast_bindings
+from copyhold.manager.reconcile.prune.forecast import forecast_bindings
+from copyhold.manager.reconcile.prune.subjects import remove_withdrawn_people
 from copyhold.manager.reconcile.state.parent_state import WHOLE
 from copyhold.policy.plan.subjects import EDITOR
 from copyhold.policy.prune.handover import SHORT_WAIT
@@ -34,8 +34,8 @@ async def revoke_only(scene):
     """Revoke without applying a manifest. Returns the requeues."""
     forecast = await forecast_bindings(scene.ctx, scene.current)
     bindings = list(map(forecast.unfinished, forecast.bindings + forecast.removals))
-    waiting, result = await revoke(scene.ctx, scene.current, forecast.owner, bindings)
-    scene.current.note_revocations(waiting)
+    waiting, result = await remove_withdrawn_people(scene.ctx, scene.current, forecast.owner, bindings)
+    scene.current.revocations = waiting
     return result.after
 
 
@@ -160,7 +160,9 @@ async def test_a_binding_that_changes_after_it_was_judged_is_not_written(monkeyp
         return await get(*where, **options)
 
     monkeypatch.setattr(scene.cluster, "get", racing)
-    _, result = await revoke(scene.ctx, scene.current, forecast.owner, list(map(forecast.unfinished, forecast.bindings)))
+    _, result = await remove_withdrawn_people(
+        scene.ctx, scene.current, forecast.owner, list(map(forecast.unfinished, forecast.bindings))
+    )
     assert (scene.cluster.sent, scene.events, result.after) == ([], [], after)
 
 

@@ -13,8 +13,10 @@ from copyhold.manager.controller.cache import Cache
 from copyhold.manager.controller.current_tenancy import current_tenancy
 from copyhold.manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
 from copyhold.manager.reconcile.plan.contents import OtherContents
+from copyhold.manager.reconcile.prune.all_targets import prune_all
 from copyhold.manager.reconcile.prune.evidence import gather, pass_gates
-from copyhold.manager.reconcile.prune.step import poll_removals, prune, prune_all
+from copyhold.manager.reconcile.prune.step import prune
+from copyhold.manager.reconcile.prune.waits import poll_removals
 from copyhold.manager.reconcile.read.bindings import FEW_BINDINGS, read_subjects
 from copyhold.manager.reconcile.read.live import resource_of
 from copyhold.manager.reconcile.write.options import ExecuteOptions

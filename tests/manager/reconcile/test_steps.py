@@ -7,7 +7,7 @@ import pytest
 from copyhold.apis.meta import CONFIRM_PRUNE
 from copyhold.apis.problems import Invalid, Unavailable
 from copyhold.apis.reasons import Reason
-from copyhold.policy.prune.budget import FLOOR
+from copyhold.policy.prune.budget import FLOOR, with_removals
 from tests.support.build import ME
 from tests.support.pruning import ACCOUNT, NOW
 from tests.support.reconciling import DEV, PROD, Reconciling, Watching, binding
@@ -75,7 +75,7 @@ async def test_the_failures_of_a_removal_add_up_although_the_other_targets_succe
 async def test_a_removal_beyond_the_budget_waits_for_its_confirmation(units):
     scene = Reconciling(DEV, PROD)
     await scene.start(OLD)
-    scene.current.count_pruned(FLOOR, NOW.timestamp())
+    scene.current.pruned = with_removals((), FLOOR, NOW.timestamp())
     scene.serve(DEV)
     await scene.reconcile(*units)
     assert (scene.cluster.sent, scene.reasons(PROD)) == ([], {"old": Reason.PRUNE_BLOCKED})
@@ -90,7 +90,7 @@ async def test_a_removal_beyond_the_budget_waits_for_its_confirmation(units):
 async def test_the_reconcile_of_another_namespace_does_not_lift_the_block_of_the_budget():
     scene = Reconciling(DEV, PROD)
     await scene.start(OLD)
-    scene.current.count_pruned(FLOOR, NOW.timestamp())
+    scene.current.pruned = with_removals((), FLOOR, NOW.timestamp())
     scene.serve(DEV)
     await scene.reconcile()
     status = scene.current.parent.status

@@ -199,7 +199,7 @@ def test_a_write_that_hangs_delays_no_revocation(stage, monkeypatch):
     async def hang(_faulty, _send):
         await asyncio.Event().wait()
 
-    monkeypatch.setattr("copyhold.manager.reconcile.prune.withdrawn_access.SLOW", 0.05)
+    monkeypatch.setattr("copyhold.manager.reconcile.early_revocation.SLOW", 0.05)
     stage.wrapped_manager(lambda cluster: Faulty(cluster, lambda call: hang if call.creates and call.name == "other" else None))
     parent, space = distribute(stage, group(binding("alice"), binding("robot", name="robot")))
     stage.edit(parent, resources=[group(OTHER)])
@@ -227,7 +227,7 @@ def test_an_edit_that_withdraws_access_interrupts_a_slow_reconcile_twice_in_a_ro
     insisted = []
     insist = Interruption.insist
     monkeypatch.setattr(Interruption, "insist", lambda self: insisted.append(insist(self)))
-    monkeypatch.setattr("copyhold.manager.reconcile.prune.withdrawn_access.SLOW", 0.05)
+    monkeypatch.setattr("copyhold.manager.reconcile.early_revocation.SLOW", 0.05)
     it = Interleaved(stage, lambda call: call.creates and call.name == "a", lambda: it.edit(parent, resyncPeriod="1h"))
     it.then(lambda call: call.creates and call.name == "b", withdraw)
     it.start()
@@ -294,7 +294,7 @@ def test_parents_that_occupy_all_workers_delay_no_revocation(stage, monkeypatch,
         seen.extend(subjects(stage, space, name) for name in ("robot", "kept"))
 
     seen = []
-    monkeypatch.setattr("copyhold.manager.reconcile.prune.withdrawn_access.SLOW", 0.05)
+    monkeypatch.setattr("copyhold.manager.reconcile.early_revocation.SLOW", 0.05)
     it = Interleaved(stage, lambda call: call.creates and call.name == "hanging", withdraw)
     it.manager.options = replace(it.manager.options, workers=1)
     it.start()
@@ -319,7 +319,7 @@ def test_a_write_of_the_previous_spec_that_hangs_delays_no_revocation(stage, mon
 
     revoked = []
     expected = [None, ["bob"] if how == "edit" else None]
-    monkeypatch.setattr("copyhold.manager.reconcile.prune.withdrawn_access.SLOW", 0.05)
+    monkeypatch.setattr("copyhold.manager.reconcile.early_revocation.SLOW", 0.05)
     Interleaved(stage, lambda call: call.creates and call.name == "other", withdraw).start()
     bindings = binding("alice"), binding("alice", "bob", name="both")
     parent, space = distribute(stage, group(*bindings))
@@ -337,7 +337,7 @@ def test_a_parent_whose_requests_wait_for_a_connection_still_revokes(stage, monk
         await asyncio.Event().wait()
 
     exhausted = []
-    monkeypatch.setattr("copyhold.manager.reconcile.prune.withdrawn_access.SLOW", 0.05)
+    monkeypatch.setattr("copyhold.manager.reconcile.early_revocation.SLOW", 0.05)
     manager = stage.wrapped_manager(lambda cluster: Faulty(cluster, lambda _: hang if exhausted and not REVOKING.get() else None))
     parent, space = distribute(stage, group(binding("alice")))
     manager.idle()

@@ -7,7 +7,7 @@ import pytest
 from copyhold.apis.intent import Group, Rollout, ScopeKind
 from copyhold.apis.record import SHARED
 from copyhold.apis.selector import Selector
-from copyhold.policy.agenda.new_namespaces import joined_units
+from copyhold.policy.agenda.new_namespaces import new_namespaces
 from tests.support.policy.tenancy import RESERVED, WORLD, intent
 
 SOLAR = replace(intent(tenants=Selector.of({"plan": "gold"})), groups=(Group("all"),))
@@ -27,5 +27,5 @@ NOWHERE = Group("none", namespace_selector=Selector.of({"env": "test"}))
         pytest.param(replace(intent(ScopeKind.TENANT), groups=SOLAR.groups), {"solar"}, set(), id="scope Tenant"),
     ],
 )
-def test_joined_units(parent, recorded, joined):
-    assert joined_units(parent, WORLD, recorded, reserved=RESERVED) == joined
+def test_new_namespaces(parent, recorded, joined):
+    assert new_namespaces(parent, WORLD, recorded, reserved=RESERVED) == joined

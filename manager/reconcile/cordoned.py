@@ -1,4 +1,4 @@
-"""Compares the targets of a cordoned parent with its spec. It changes neither a target nor a record."""
+"""The reconcile of a cordoned parent. It compares the targets with the spec, and changes neither a target nor a record."""
 
 from dataclasses import replace
 
@@ -7,15 +7,33 @@ from copyhold.apis.problems import Invalid, Problem
 from copyhold.apis.record import SHARED
 from copyhold.manager.reconcile.context import ReconcileContext, Result
 from copyhold.manager.reconcile.plan.planner import plan_units
+from copyhold.manager.reconcile.prune.withdrawn_access import cordoned_access, end_withdrawn_access
 from copyhold.manager.reconcile.read.plan_context import PlanRequest
 from copyhold.manager.reconcile.read.sources import Reads
+from copyhold.manager.reconcile.run import Run
 from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
 from copyhold.manager.reconcile.state.selection import all_units
 from copyhold.policy.agenda.batching import forecast_size
 from copyhold.policy.report.drift import Difference, Drift, difference_of
 
 
-async def compare_if_due(ctx: ReconcileContext, state: ParentState) -> Result:
+async def reconcile_cordoned(run: Run) -> Result:
+    """Report the withdrawn access and the drift."""
+    ctx = run.ctx
+    state = run.state
+    state.was_interrupted = False
+
+    ended = await end_withdrawn_access(ctx, state, await cordoned_access(ctx, state))
+    state.revocations = ended.remaining
+    result = ended.result
+    result.merge(await _compare_if_due(ctx, state, is_requested=bool(run.request)))
+
+    run.answer_request()
+    await run.save(cordoned=True)
+    return result
+
+
+async def _compare_if_due(ctx: ReconcileContext, state: ParentState, *, is_requested: bool) -> Result:
     """Update `state.drift` after an edit, for a request, and once in each resync period."""
     parent = state.parent
     if not parent.traits.is_resource:
@@ -24,24 +42,31 @@ async def compare_if_due(ctx: ReconcileContext, state: ParentState) -> Result:
         resync = parent.intent().resync
     except Invalid:  # the comparison reports it
         resync = 0.0
-    if state.drift is None or state.request.running or state.drift.is_due(parent.generation, ctx.clock.now(), resync):
+    if state.drift is None or is_requested or state.drift.is_due(parent.generation, ctx.clock.now(), resync):
         found: dict[Key, Difference] = {}
         problems: list[Problem] = []
         try:
-            await _compare(ctx, state, found, problems)
+            # A request often follows an edit at once, and no later watch event corrects its answer.
+            fresh = frozenset(state.records) if is_requested else frozenset()
+            await _compare(ctx, state, fresh, found, problems)
         except Problem as problem:
             problems.insert(0, problem)
         state.drift = Drift.of(parent.generation, ctx.clock.now(), found, problems)  # a long comparison must not follow itself
     return Result({WHOLE: resync - (ctx.clock.now() - state.drift.at).total_seconds()} if resync else {})
 
 
-async def _compare(ctx: ReconcileContext, state: ParentState, found: dict[Key, Difference], problems: list[Problem]) -> None:
+async def _compare(
+    ctx: ReconcileContext, state: ParentState, fresh: frozenset[Key], found: dict[Key, Difference], problems: list[Problem]
+) -> None:
+    """Plan all units, and add to `found` and `problems`. They keep the results of the earlier batches if one raises."""
     # No create will show that an object without a record exists.
-    plan_ctx, intent = replace(ctx.scheduler.plan_context(state.parent), optimistic=False), state.parent.intent()
-    units, reads, wanted = sorted(all_units(plan_ctx, state, intent)), Reads(), set[Key]()
+    plan_ctx = replace(ctx.scheduler.plan_context(state.parent), optimistic=False)
+    intent = state.parent.intent()
+    units = sorted(all_units(plan_ctx, state, intent))
     size = forecast_size(intent, state.records, state.inventory.layout)
-    # A request often follows an edit at once, and no later watch event corrects its answer.
-    fresh = frozenset(state.records if state.request.running else ())
+
+    reads = Reads()
+    wanted = set[Key]()
     for at in range(0, len(units), size):
         request = PlanRequest(ctx.clock.now(), frozenset(units[at : at + size]), fresh)
         proposal = await plan_units(plan_ctx, state.parent, intent, state.records, request, reads)
@@ -55,7 +80,8 @@ async def _compare(ctx: ReconcileContext, state: ParentState, found: dict[Key, D
                 found[decision.key] = difference
 
     # No single batch shows that a target is unwanted if another unit may render it.
-    shared = () if problems else (key for key in state.records.of((SHARED,)) if not state.is_gone(key))
-    found |= dict.fromkeys((key for key in shared if key not in wanted), Difference.UNWANTED)
+    if not problems:
+        unrendered = (key for key in state.records.of((SHARED,)) if key not in wanted and not state.is_gone(key))
+        found |= dict.fromkeys(unrendered, Difference.UNWANTED)
     for key in wanted.intersection(key for key, difference in found.items() if difference is Difference.UNWANTED):
         found[key] = Difference.DIFFERENT

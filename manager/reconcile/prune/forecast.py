@@ -1,0 +1,127 @@
+"""Finds out, without a write, what a full reconcile would do about the bindings of a parent."""
+
+from collections.abc import Callable
+from dataclasses import dataclass, field, replace
+
+from copyhold.apis.intent import Intent
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Problem
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import SHARED, PendingChange, Record
+from copyhold.manager.common.logs import logger
+from copyhold.manager.common.plan_memory import PlanMemory
+from copyhold.manager.reconcile.context import ReconcileContext
+from copyhold.manager.reconcile.plan.planner import owner_of, plan_units, propose_nothing, with_item_changes
+from copyhold.manager.reconcile.prune.unfinished_bindings import has_bindings, unfinished_bindings, unrendered_bindings
+from copyhold.manager.reconcile.read.plan_context import PlanRequest, UnitProblem
+from copyhold.manager.reconcile.read.sources import Reads
+from copyhold.manager.reconcile.rollout.waves import Waves
+from copyhold.manager.reconcile.state.parent_state import ParentState
+from copyhold.manager.reconcile.state.selection import all_units
+from copyhold.policy.agenda.batching import forecast_size
+from copyhold.policy.kube.contents import is_binding
+from copyhold.policy.plan.changes import with_change, withdrawal
+from copyhold.policy.plan.decision import Decision, Owner
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.prune.access import Unfinished
+from copyhold.policy.render.producers.departure import departures
+from copyhold.policy.tenancy import Tenancy
+
+
+@dataclass(slots=True)
+class BindingForecast:
+    """What a full reconcile would do about the bindings of a parent."""
+
+    owner: Owner
+    tenancy: Tenancy
+    bindings: list[Decision] = field(default_factory=list)  # see `unfinished_bindings`
+    removals: list[Decision] = field(default_factory=list)  # of all kinds, for the delete budget; none without a binding
+    has_left: Callable[[Record], bool] = lambda _record: False  # whether a target's unit has left the scope
+    postponed: Callable[[Decision], bool] = lambda _decision: False  # whether it waits for its wave
+    waves: Waves | None = None  # the rollout from which `postponed` comes; a blocked parent continues it with `pace_access`
+
+    def split(self, plan: Plan) -> tuple[Plan, Plan]:
+        """The decisions that any blocked parent executes, and the removals in units that are still in the scope."""
+        inside = {removal.key for removal in plan.removals if removal.item.record and not self.has_left(removal.item.record)}
+        inside.intersection_update(removal.key for removal in self.removals)
+        outside = plan.having(decision for decision in plan.decisions if decision.key not in inside)
+        return outside, plan.having(removal for removal in plan.removals if removal.key in inside)
+
+    def unfinished(self, decision: Decision) -> Unfinished:
+        """A decision that is not executed now, with the cause for which a full reconcile would skip it too, if any."""
+        if self.postponed(decision):
+            return Unfinished(decision, Reason.ROLLOUT_PENDING)
+        return Unfinished(decision, Reason.WAITING if decision.writes else decision.reason)
+
+
+async def forecast_bindings(ctx: ReconcileContext, state: ParentState, *, can_render: bool = True) -> BindingForecast:
+    """Plan all units without changing a target or a record."""
+    plan_ctx = ctx.scheduler.plan_context(state.parent)
+    forecast = BindingForecast(owner_of(state.parent, state.last_plan.identity), plan_ctx.tenancy)
+    if not has_bindings(state):
+        return forecast
+    if state.parent.deleting:
+        bindings = frozenset(filter(is_binding, state.records))
+        plan = (await propose_nothing(plan_ctx, state.parent, state.records, PlanRequest(ctx.clock.now(), only=bindings))).plan
+        return BindingForecast(plan.owner, plan_ctx.tenancy, removals=list(plan.removals))
+
+    try:
+        intent = state.parent.intent()
+        forecast.has_left = departures(intent, plan_ctx.tenancy, plan_ctx.reserved)
+        if can_render:
+            return await _plan_all(ctx, state, intent)
+    except Problem as problem:
+        logger().warning("bindings not planned", parent=str(state.parent), reason=str(problem.reason), message=str(problem))
+    forecast.bindings = unrendered_bindings(state.records.values(), forecast.has_left)
+    return forecast
+
+
+async def _plan_all(ctx: ReconcileContext, state: ParentState, intent: Intent) -> BindingForecast:
+    plan_ctx = ctx.scheduler.plan_context(state.parent)
+    if plan_ctx.memory is not None:  # a revocation has the same limit, but waits for no other plan
+        plan_ctx = replace(plan_ctx, memory=PlanMemory(plan_ctx.memory.most))
+    units = sorted(all_units(plan_ctx, state, intent))
+    size = forecast_size(intent, state.records, state.inventory.layout)
+    reads = Reads()
+    wanted = set[Key]()
+    bindings = []
+    removals: list[Decision] = []
+    item_digests: dict[tuple[str, str], str] = {}
+    problems: list[UnitProblem] = []
+    # The targets of several units that may be pruned if no batch renders them: no invalid Tenant or failure can hide them.
+    certain_shared = set(() if plan_ctx.tenancy.unclear or plan_ctx.tenancy.unknown else state.records.of((SHARED,)))
+    for at in range(0, len(units), size):
+        request = PlanRequest(ctx.clock.now(), frozenset(units[at : at + size]))
+        proposal = await plan_units(plan_ctx, state.parent, intent, state.records, request, reads)
+        state.add_sources(proposal.sources.keys() - state.last_plan.sources.keys())
+        wanted |= proposal.wanted
+        item_digests |= proposal.item_digests
+        bindings += unfinished_bindings(proposal)
+        removals += proposal.plan.removals
+        problems += proposal.problems
+        certain_shared -= proposal.unresolved
+
+    # No single batch shows that a shared target is unwanted. A concurrent reconcile may have added one that no batch has seen.
+    shared = {key: state.records[key] for key in state.records.of((SHARED,)) if key not in wanted}
+    kept = [shared.pop(key) for key in sorted(shared.keys() - certain_shared)]
+    proposal = await propose_nothing(plan_ctx, state.parent, shared, PlanRequest(ctx.clock.now()))
+    together = proposal.plan.having((*bindings, *proposal.plan.removals))  # a replacement may have to skip its wave too
+    with_items = with_item_changes(together, state.parent, intent, item_digests, problems).decisions
+    bindings = [decision for decision in with_items if decision.key not in shared] + unrendered_bindings(kept)
+    removals += [decision for decision in with_items if decision.key in shared]
+
+    forecast = BindingForecast(proposal.plan.owner, plan_ctx.tenancy, bindings)
+    forecast.has_left = departures(intent, plan_ctx.tenancy, plan_ctx.reserved)
+    removals = [removal for removal in removals if removal.key not in wanted]
+    if any(is_binding(removal.key) for removal in removals):
+        forecast.removals = [_with_recorded_number(state, removal) for removal in removals]
+    if forecast.bindings or forecast.removals:
+        forecast.waves = Waves(ctx, state)
+        forecast.postponed = await forecast.waves.forecast(intent, reads)
+    return forecast
+
+
+def _with_recorded_number(state: ParentState, removal: Decision) -> Decision:
+    """The removal with the `PendingChange.number` of its record. Only a plan that applies the change may assign a new one."""
+    stored = withdrawal(state.records.get(removal.key)) or PendingChange()
+    return with_change(removal, (withdrawal(removal.item.record) or stored)._replace(number=stored.number))

@@ -1,0 +1,98 @@
+"""Finds the bindings that a reconcile has neither applied nor removed. Only they can have withdrawn access."""
+
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass, field
+
+from copyhold.apis.meta import Key
+from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record
+from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.state.parent_state import ParentState
+from copyhold.policy.agenda.results import Units
+from copyhold.policy.kube.contents import is_binding
+from copyhold.policy.plan.decision import PRUNES, Decision, Item, Verb
+from copyhold.policy.plan.order import Plan
+from copyhold.policy.plan.subjects import Replacements
+from copyhold.policy.prune.access import Unfinished, is_unapplied
+
+
+def has_bindings(state: ParentState) -> bool:
+    """Whether a parent with groups has a RoleBinding or a ClusterRoleBinding among its targets."""
+    traits = state.parent.traits
+    return traits.has_groups and any(is_binding(tally.key) for tally in state.records.counts)
+
+
+def unfinished_bindings(proposal: Proposal) -> list[Decision]:
+    """The decisions about the bindings that differ from their manifests or have none, apart from the removals."""
+    bindings = (decision for decision in proposal.plan.decisions if is_binding(decision.key) and decision.verb not in PRUNES)
+    bindings = (proposal.withheld.get(decision.key, decision) for decision in bindings)
+    decided = [decision for decision in bindings if decision.item.desired is None or is_unapplied(decision)]
+    return decided + unrendered_bindings(proposal.kept_records.values())
+
+
+def unrendered_bindings(records: Iterable[Record], has_left: Callable[[Record], bool] = lambda _record: False) -> list[Decision]:
+    """The decisions about the bindings among these targets, if nothing is known about them but whether they have left."""
+    bindings = (record for record in records if is_binding(record.key))
+    return [
+        Decision(Item(record.key, None, None, record, known=has_left(record)), Verb.SKIP, Reason.UNRESOLVED)
+        for record in bindings
+    ]
+
+
+def replacements_in(state: ParentState, bindings: Iterable[Unfinished]) -> Replacements:
+    """The new bindings among these. One that waits for its wave must not delay a removal that does not."""
+    desired = (decision.item.desired for decision, cause in bindings if cause != Reason.ROLLOUT_PENDING)
+    return Replacements(filter(None, desired), state.records)
+
+
+def remaining_bindings(state: ParentState, pruned: Plan) -> list[Unfinished]:
+    """The bindings that have passed through `prune`, and whose removal has failed or waits for more than a moment."""
+    bindings = (decision for decision in pruned.decisions if is_binding(decision.key) and decision.key in state.records)
+    return [
+        Unfinished(decision, state.records[decision.key].reason if decision.writes else decision.reason)
+        for decision in bindings
+        if decision.key not in state.retries.unwanted and decision.key not in state.in_flight
+    ]
+
+
+@dataclass(slots=True)
+class UnfinishedBindings:
+    """Collects these bindings from the steps of one reconcile."""
+
+    state: ParentState
+    found: dict[Key, Unfinished] = field(default_factory=dict)
+    unplanned: set[Key] = field(init=False)  # the bindings with withdrawn access that no batch has planned
+
+    def __post_init__(self) -> None:
+        self.unplanned = set(self.state.revocations)
+
+    def after_plan(self, proposal: Proposal, units: Units, is_postponed: Callable[[Decision], bool]) -> None:
+        """Forget the earlier findings about these units, and add the bindings that no write will follow for."""
+        if not has_bindings(self.state):
+            return
+        for key in self.state.records.of(units):
+            self.found.pop(key, None)
+            self.unplanned.discard(key)
+        for decision in unfinished_bindings(proposal):
+            if decision.item.desired is None or decision.key in proposal.withheld:
+                cause = Reason.ROLLOUT_PENDING if is_postponed(decision) else decision.reason
+                self.found[decision.key] = Unfinished(decision, cause)
+
+    def after_write(self, written: Plan) -> None:
+        """Add the bindings that have not received their manifest."""
+        if not has_bindings(self.state):
+            return
+        for decision in written.decisions:
+            record = self.state.records.get(decision.key) if is_binding(decision.key) else None
+            if record is None or not is_unapplied(decision):
+                continue
+            is_applied = record.last_apply and record.reason in (Reason.SUCCEEDED, Reason.PROGRESSING, Reason.UNHEALTHY)
+            if not is_applied:
+                self.found[decision.key] = Unfinished(decision, record.reason)
+
+    def after_prune(self, pruned: Plan) -> None:
+        """Add the bindings whose removal has failed or waits."""
+        still_leaving = self.state.leaving  # an urgent batch may have rendered one again
+        for binding in remaining_bindings(self.state, pruned):
+            if binding.decision.key in still_leaving:
+                self.found[binding.decision.key] = binding

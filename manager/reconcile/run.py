@@ -1,0 +1,64 @@
+"""The values that last for one reconcile, and the saving of its status. `ParentState` has what outlives a reconcile."""
+
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Problem
+from copyhold.apis.values import value_class
+from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.hooks import Hooks
+from copyhold.manager.reconcile.interruption import Interruption
+from copyhold.manager.reconcile.report.step import save_status
+from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
+from copyhold.policy.agenda.interruption import is_deleted
+from copyhold.policy.prune.budget import interrupted_removals
+
+
+@value_class
+class Run:
+    """One reconcile of one parent."""
+
+    ctx: ReconcileContext
+    state: ParentState
+    hooks: Hooks
+    interruption: Interruption
+    request: str  # the token of the request that it answers, if any
+
+    async def save(
+        self,
+        *,
+        parent_problem: Problem | None = None,
+        cordoned: bool = False,
+        working: bool = False,
+        outside: frozenset[Key] = frozenset(),
+    ) -> None:
+        """Save the records together with a status. The keywords are those of `StatusInput`."""
+        await save_status(
+            self.ctx,
+            self.state,
+            self.hooks.report,
+            parent_problem=parent_problem,
+            cordoned=cordoned,
+            working=working,
+            outside=outside,
+        )
+
+    async def save_progress(self) -> None:
+        """Save during the steps. The response can show a newer spec before the watch does."""
+        await self.save(working=True)
+        self.interruption.see(self.state.inventory.after(self.state.parent))
+
+    def answer_request(self) -> None:
+        """All that a request asks for is done, so the next final status repeats its token."""
+        if self.request:
+            self.state.request.completed = self.request
+
+    async def end_interrupted(self) -> Result:
+        """End after a change of the parent. The status records that no spec is applied completely."""
+        state = self.state
+        state.note_interrupted()
+        state.put_all(interrupted_removals(state.parent, state.records))
+
+        versions = (self.ctx.scheduler.latest(state.parent), state.inventory.after(state.parent))
+        if not any(map(is_deleted, versions)):
+            await self.save(working=True)
+        state.use_saved_parent()
+        return Result({WHOLE: 0.0})
