@@ -12,8 +12,8 @@ from bench.shapes import Shape, until_ready
 from bench.stand import PARENTS, Stand
 from copyhold.apis.copyhold.globaltenantresource import KIND
 from copyhold.apis.kind import Parent
-from copyhold.manager.client.web.server import serving
-from copyhold.manager.client.web.viewer import Viewer
+from copyhold.manager.cli.console.server import serving
+from copyhold.manager.cli.console.viewer import Viewer
 from copyhold.manager.reconcile.state.inventory import Inventory
 from tests.support.console import root_of
 from tests.support.controller import endpoint

@@ -18,7 +18,7 @@ import httpx
 from bench.report import Say
 from bench.stand import cpu_seconds, resident
 from copyhold.apis.meta import Manifest
-from copyhold.manager.client.web.viewer import IDLE_SECONDS
+from copyhold.manager.cli.console.viewer import IDLE_SECONDS
 from tests.oidcprovider.assets import find as find_provider
 from tests.oidcprovider.site import PREFIX, REVIEWERS, Site, site
 from tests.realserver.assets import find as find_control_plane

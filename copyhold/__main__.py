@@ -29,7 +29,7 @@ def kubectl_permit() -> None:
     """The program `kubectl-permit`."""
     _prepare_imports()
     from copyhold.manager.cli.collector import tune_collector
-    from copyhold.manager.cli.permit.main import kubectl
+    from copyhold.manager.cli.permit.command import kubectl
 
     tune_collector()
     kubectl()

@@ -49,7 +49,7 @@ class _Server:
 
     async def _start(self) -> Cluster:
         from copyhold.manager.app.connect import endpoint
-        from copyhold.manager.client.install.installer import install
+        from copyhold.manager.client.installer import install
         from copyhold.manager.embedded.cluster import Embedded
         from copyhold.manager.kube.client import ApiCluster
         from copyhold.manager.transport.client import Client

@@ -7,7 +7,7 @@ import click
 
 from copyhold.apis.problems import Invalid
 from copyhold.apis.reasons import Reason
-from copyhold.manager.cli.common import failing_plainly
+from copyhold.manager.cli.shared.exit_codes import failing_plainly
 
 
 @click.command()

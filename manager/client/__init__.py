@@ -1,1 +1,1 @@
-"""The code of the commands and the web console, which runs with the credentials of a user. The controller imports none of it."""
+"""What several commands, the console or the library share. It runs with a user's credentials, and prints nothing."""

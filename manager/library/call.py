@@ -12,7 +12,7 @@ from copyhold.apis.problems import Blocked, Invalid, Problem, Stale
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
 from copyhold.apis.values import value_class
-from copyhold.manager.client.inspect.plan_report import PlannedTarget
+from copyhold.manager.client.planner.plan_report import PlannedTarget
 from copyhold.manager.kube.addressing import object_path
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.kube.interfaces import Actor, Resource

@@ -8,8 +8,8 @@ from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Ref
 from copyhold.apis.problems import Blocked, Forbidden, Invalid, Problem
 from copyhold.apis.reasons import Reason
-from copyhold.manager.client.inspect.plan_report import PlannedTarget
-from copyhold.manager.client.inspect.prediction import Prediction
+from copyhold.manager.client.planner.plan_report import PlannedTarget
+from copyhold.manager.client.planner.prediction import Prediction
 from copyhold.manager.dryrun.preview import Preview, preview_of
 from copyhold.manager.library import cascade
 from copyhold.manager.library.cluster import DATA_KEPT, OwnerCluster

@@ -7,7 +7,7 @@ from typing import Literal, cast
 from copyhold.apis.meta import Ref
 from copyhold.apis.problems import Problem
 from copyhold.apis.record import Record
-from copyhold.manager.client.inspect.plan_report import PlannedTarget
+from copyhold.manager.client.planner.plan_report import PlannedTarget
 from copyhold.manager.library.call import Report
 from copyhold.manager.reconcile.state.outcome import Outcome
 from copyhold.policy.plan.decision import Verb

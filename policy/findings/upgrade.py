@@ -7,11 +7,10 @@ from dataclasses import replace
 
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Key, Manifest, Ref, text_at
-from copyhold.policy.apply.field_managers import deploying_tool, is_shared_with_argo_cd
-from copyhold.policy.apply.live_offer import offered_role
-from copyhold.policy.apply.offer import binder_of, is_offer
+from copyhold.policy.deploying_tools import deploying_tool, is_shared_with_argo_cd
 from copyhold.policy.findings.finding import Finding, Places, Urgency
 from copyhold.policy.kube.argocd import COMPARE_OPTIONS, INCLUDE_MUTATIONS, includes_mutations, resources_of
+from copyhold.policy.offer import binder_of, is_offer, offered_role
 from copyhold.policy.rbac.generated import ENDS_WITH_PARENT, has_roles, is_generated, role_name
 from copyhold.policy.rbac.root_binding import prunes_by_namespace
 from copyhold.policy.upgrade.roles import is_earlier_output

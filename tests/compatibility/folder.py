@@ -22,7 +22,7 @@ from copyhold.manager.app.connect import endpoint
 from copyhold.manager.app.inprocess import InProcess, OffsetClock, Wiring, in_process, rest
 from copyhold.manager.app.local_webhook import LocalWebhook
 from copyhold.manager.cli.commands import main
-from copyhold.manager.client.install.installer import install
+from copyhold.manager.client.installer import install
 from copyhold.manager.embedded.cluster import Embedded
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.permits.controller.context import PermitObserver

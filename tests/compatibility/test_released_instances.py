@@ -2,7 +2,7 @@
 
 import pytest
 
-from copyhold.manager.cli.family_options import FAMILIES
+from copyhold.manager.cli.shared.family_options import FAMILIES
 from tests.compatibility.controller import controller, load
 from tests.compatibility.recordings import HERE, ROOT
 from tests.helm.assets import find

@@ -11,7 +11,7 @@ import re
 
 from copyhold.apis.kind import EVERY
 from copyhold.apis.meta import Ref
-from copyhold.manager.client.web.server import ROUTES
+from copyhold.manager.cli.console.server import ROUTES
 from copyhold.manager.stakater.metrics import TemplateMetrics
 from copyhold.manager.telemetry.metrics import Metrics, Share
 from tests.compatibility.recordings import ROOT
@@ -20,7 +20,7 @@ from tests.compatibility.surface import flags
 REASONS = {
     "common": ("apis/reasons.py",),
     "parent": ("manager/reconcile/report/status.py", "policy/rollout/progress.py"),
-    "plan": ("policy/plan/decision.py", "manager/client/inspect/plan_report.py"),
+    "plan": ("policy/plan/decision.py", "manager/client/planner/plan_report.py"),
     "permit": (
         "policy/permits/status/reasons.py",
         "manager/permits/controller/activate.py",

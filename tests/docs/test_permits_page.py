@@ -10,7 +10,7 @@ from copyhold.apis.copyhold.globalresourcepermittemplate import GlobalResourcePe
 from copyhold.apis.copyhold.permitstatus import PermitActor, Phase
 from copyhold.apis.copyhold.permittemplate import Approvals, Approver, PermitTemplateSpec
 from copyhold.apis.meta import Manifest
-from copyhold.manager.cli.permit.main import permit
+from copyhold.manager.cli.permit.command import permit
 from copyhold.manager.permits.validation.template import judge, warnings
 from copyhold.policy.permits.approval.approvals import check_conditions
 from copyhold.policy.permits.permissions.grants import LISTS, TEXTS

@@ -13,7 +13,7 @@ import yaml
 from copyhold.apis.intent import Family
 from copyhold.apis.kind import EVERY, Parent, find, kinds
 from copyhold.apis.meta import Manifest, split_api_version
-from copyhold.manager.client.inspect.unknown_fields import unknown_fields
+from copyhold.manager.client.planner.unknown_fields import unknown_fields
 from copyhold.manager.permits.validation.template import judge
 from tests.docs.pages import PAGES, ROOT, Block, blocks
 from tests.support.rendering import Shared

@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 from copyhold.apis.meta import ACCOUNTS_NAMESPACE
+from copyhold.manager.cli.test.runner import ExampleOptions, run
 from copyhold.manager.client.examples.example import example
-from copyhold.manager.client.examples.runner import ExampleOptions, run
 from tests.realserver.access import Access
 from tests.support.api import Api
 from tests.support.controller import endpoint

@@ -13,9 +13,9 @@ from copyhold.apis.meta import Manifest, Ref
 from copyhold.manager.app import inprocess
 from copyhold.manager.app.inprocess import Wiring
 from copyhold.manager.app.local_webhook import LocalWebhook, serve_webhook
-from copyhold.manager.client.examples import runner
+from copyhold.manager.cli.test import runner
+from copyhold.manager.cli.test.runner import ExampleOptions, run
 from copyhold.manager.client.examples.example import Example, example
-from copyhold.manager.client.examples.runner import ExampleOptions, run
 from copyhold.manager.dryrun.files import parse
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.transport.client import Client

@@ -7,8 +7,8 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from copyhold.apis.meta import LEFT_BEHIND, MANAGED, Ref
-from copyhold.manager.cli.common import connect
-from copyhold.manager.client.inspect.plan import Planner, plan
+from copyhold.manager.cli.shared.connection import connect
+from copyhold.manager.client.planner.plan import Planner, plan
 from copyhold.manager.dryrun.deletions import without_objects
 from copyhold.manager.dryrun.folder import Folder
 from copyhold.manager.dryrun.manifests import Found

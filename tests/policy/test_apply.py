@@ -5,9 +5,9 @@ import pytest
 from copyhold.apis.copyhold.globaltenantresource import KIND
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import RBAC, Key
-from copyhold.policy.apply.field_managers import deploying_tool
-from copyhold.policy.apply.grants import belongs_to
-from copyhold.policy.apply.progress import State, outcome_of
+from copyhold.manager.cli.apply.rules.grants import belongs_to
+from copyhold.manager.cli.apply.rules.progress import State, outcome_of
+from copyhold.policy.deploying_tools import deploying_tool
 
 
 @pytest.mark.parametrize(("name", "expected"), [("app", True), ("app:watch", True), ("app-2", False), ("ap", False)])

@@ -10,8 +10,8 @@ from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Ref
 from copyhold.apis.problems import Invalid
 from copyhold.apis.selector import Selector
-from copyhold.policy.apply.copy_namespaces import NamespaceFlags, namespace_warnings, with_namespaces
-from copyhold.policy.apply.copy_parent import CopyRequest, copy_parent
+from copyhold.manager.cli.copy.rules.namespaces import NamespaceFlags, namespace_warnings, with_namespaces
+from copyhold.manager.cli.copy.rules.parent import CopyRequest, copy_parent
 from copyhold.policy.kube.label_selectors import label_selector
 
 SOURCE = Ref("", "v1", "Secret", "platform", "registry")

@@ -8,8 +8,8 @@ from copyhold.apis.copyhold import globalresourcepermittemplate, globaltenantres
 from copyhold.apis.intent import Identity
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Manifest
+from copyhold.manager.cli.status.rules.accounts import account_findings, doubtful_namespaces, is_only_for
 from copyhold.policy.account import Accounts, exposure, impersonation_denial, line_to_allow
-from copyhold.policy.findings.accounts import account_findings, doubtful_namespaces, is_only_for
 from copyhold.policy.rbac.generated import LABELS
 
 LIMITED = Accounts(

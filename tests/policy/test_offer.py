@@ -9,9 +9,15 @@ from copyhold.apis.copyhold.subject import SubjectKind
 from copyhold.apis.kind import Parent
 from copyhold.apis.problems import Invalid
 from copyhold.apis.selector import Requirement, Selector
-from copyhold.policy.apply.live_offer import check_from_offer, edited_fields, offer_in, with_edits, without_old_automation
-from copyhold.policy.apply.offer import Offer, Subject, offer_binder, offer_template
-from copyhold.policy.apply.offer_edit import OfferFlags, edited_offer, gains
+from copyhold.manager.cli.permit.offer.rules.live_offer import (
+    check_from_offer,
+    edited_fields,
+    offer_in,
+    with_edits,
+    without_old_automation,
+)
+from copyhold.manager.cli.permit.offer.rules.offer_edit import OfferFlags, edited_offer, gains
+from copyhold.policy.offer import Offer, Subject, offer_binder, offer_template
 from copyhold.policy.permits.approval.approvals import never_true
 from copyhold.policy.permits.permissions.role_scope import reach_of
 

@@ -4,7 +4,7 @@ import pytest
 
 from copyhold.apis.meta import CONFIRM_PRUNE, MANAGED, TENANT_LABEL, Key
 from copyhold.apis.problems import Blocked
-from copyhold.policy.apply.planned_state import check_as_planned
+from copyhold.manager.cli.apply.rules.planned_state import check_as_planned
 
 KEY = Key("", "ConfigMap", "shop", "claims")
 PLANNED = {"metadata": {"uid": "1", "resourceVersion": "1"}, "data": {"a": "1"}}

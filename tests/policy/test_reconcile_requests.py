@@ -5,8 +5,8 @@ import pytest
 from copyhold.apis.copyhold.globaltenantresource import KIND
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import REQUEST_RECONCILE
+from copyhold.manager.cli.apply.rules.progress import Request
 from copyhold.policy.agenda.requests import HANDLED, MAX_TOKEN, requested_token
-from copyhold.policy.apply.progress import Request
 
 
 def parent(annotation, handled=None):

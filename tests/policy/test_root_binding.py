@@ -4,7 +4,7 @@ import pytest
 
 from copyhold.apis.intent import Identity
 from copyhold.apis.meta import RBAC, Key, Ref
-from copyhold.policy.apply.grants import interim_roles
+from copyhold.manager.cli.apply.rules.grants import interim_roles
 from copyhold.policy.rbac.permissions import WRITE, Permission, rbac_object
 from copyhold.policy.rbac.root_binding import ROLE_LIST, ROLE_NAMESPACES, cluster_roles, is_replaced
 

@@ -3,7 +3,7 @@
 import pytest
 
 from copyhold.apis.meta import Ref
-from copyhold.policy.apply.grants import CONTROLLER, grants_of
+from copyhold.manager.cli.apply.rules.grants import CONTROLLER, grants_of
 from copyhold.policy.rbac.generated import is_for_controller
 from copyhold.policy.rbac.root_binding import is_replaced, is_stranded
 from tests.support.api import ref

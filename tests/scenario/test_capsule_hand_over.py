@@ -14,7 +14,7 @@ from click.testing import Result
 from copyhold.apis.capsule import LEGACY_LABEL
 from copyhold.apis.meta import SUCCEEDS
 from copyhold.apis.problems import Unavailable
-from copyhold.manager.cli.common import connect
+from copyhold.manager.cli.shared.connection import connect
 from copyhold.policy.capsule.replications import manager_prefix
 from copyhold.policy.tenancy import TenantSource
 from tests.realserver.access import Access
@@ -124,7 +124,7 @@ def argument(stored: Manifest) -> str:
 def migration(stage: Stage, server: Access, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Migration:
     """A migration whose controller is not started yet."""
     made = Migration(stage, server.kubeconfig(tmp_path / "kubeconfig"))
-    monkeypatch.setattr("copyhold.manager.cli.import_capsule.connect", made.connect)
+    monkeypatch.setattr("copyhold.manager.cli.import_capsule.command.connect", made.connect)
     return made
 
 

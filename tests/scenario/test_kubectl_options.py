@@ -9,7 +9,7 @@ from click.testing import CliRunner
 from copyhold.apis.intent import Identity
 from copyhold.apis.problems import Forbidden, ImpersonationDenied
 from copyhold.manager.cli.commands import main
-from copyhold.manager.cli.common import connect, in_loop
+from copyhold.manager.cli.shared.connection import connect, in_loop
 from copyhold.manager.kube.interfaces import Actor
 from copyhold.manager.kube.resources import CONFIG_MAPS
 from tests.support.api import eventually, ref

@@ -6,7 +6,8 @@ from unittest.mock import patch
 
 import pytest
 
-from copyhold.manager.cli.plan_output import document, lines
+from copyhold.manager.cli.plan.output.structured import document
+from copyhold.manager.cli.plan.output.text import lines
 from copyhold.policy.ssa.lineage import NO_LINEAGE
 from tests.scenario.removal.manifests import binding, once
 from tests.support.api import ref

@@ -11,9 +11,9 @@ from copyhold.apis.kind import Parent
 from copyhold.apis.meta import PAUSE_ROLLOUT, RESUME_ROLLOUT
 from copyhold.apis.problems import Blocked, Gone
 from copyhold.manager.cli.commands import main
-from copyhold.manager.cli.common import connect
-from copyhold.manager.cli.rollout_status import outcome
-from copyhold.manager.cli.rollout_steer import caught_up, perform
+from copyhold.manager.cli.rollout.status import outcome
+from copyhold.manager.cli.rollout.steer import caught_up, perform
+from copyhold.manager.cli.shared.connection import connect
 from copyhold.policy.rollout.steering import pause, promote
 from tests.support.rollouts import Rollouts, later, version
 from tests.support.timeouts import scaled

@@ -80,7 +80,7 @@ def test_removals_that_change_during_the_question_are_not_confirmed(stage, user,
         stage.edit(parent, resources=[group(second, policy=CONFIRM)])
         return reports(stage, parent, "PruneBlocked", "keeping 1 old target")
 
-    monkeypatch.setattr("copyhold.manager.cli.status.confirming.ask", answer)
+    monkeypatch.setattr("copyhold.manager.cli.confirm.steps.ask", answer)
     assert "the removals have changed" in user.run(f"confirm gtr/{parent['metadata']['name']}", 1)
     assert exists(stage, first)
 

@@ -17,7 +17,7 @@ import pytest
 import uvloop
 
 from copyhold.manager.app.connect import endpoint
-from copyhold.manager.client.install.installer import install
+from copyhold.manager.client.installer import install
 from copyhold.manager.embedded.apiserver.http import Fault
 from copyhold.manager.embedded.faults import (
     CutAnswer,

@@ -7,9 +7,9 @@ import orjson
 from click.testing import CliRunner
 
 from copyhold.apis.meta import Manifest, Ref
+from copyhold.manager.cli.apply.rules.grants import role_of
 from copyhold.manager.cli.commands import main
 from copyhold.manager.dryrun.files import parse
-from copyhold.policy.apply.grants import role_of
 from copyhold.policy.rbac.permissions import WATCH_LABEL
 from copyhold.policy.rbac.prune_roles import is_prune_role
 from tests.realserver.access import Access

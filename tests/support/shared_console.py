@@ -13,10 +13,10 @@ from aiohttp.connector import Connection
 from aiohttp.test_utils import TestServer
 from anyio.from_thread import start_blocking_portal
 
-from copyhold.manager.client.web.oidc import OidcClient
-from copyhold.manager.client.web.server import listen, serving_shared
-from copyhold.manager.client.web.sessions import Sessions
-from copyhold.manager.client.web.sign_in import SignIn
+from copyhold.manager.cli.console.oidc import OidcClient
+from copyhold.manager.cli.console.server import listen, serving_shared
+from copyhold.manager.cli.console.sessions import Sessions
+from copyhold.manager.cli.console.sign_in import SignIn
 from copyhold.manager.transport import pki
 from copyhold.manager.transport.endpoint import Endpoint
 from copyhold.manager.transport.tls import client_context

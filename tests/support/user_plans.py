@@ -6,11 +6,11 @@ from typing import Any
 
 import yaml
 
-from copyhold.manager.cli.common import in_loop
-from copyhold.manager.cli.plan_sources import PlanSources, looking
+from copyhold.manager.cli.plan.sources import PlanSources, looking
+from copyhold.manager.cli.shared.connection import in_loop
 from copyhold.manager.client.examples.roles import user_roles
-from copyhold.manager.client.inspect.plan import plan
-from copyhold.manager.client.inspect.plan_report import Omission, PlanReport, exit_code
+from copyhold.manager.client.planner.plan import plan
+from copyhold.manager.client.planner.plan_report import Omission, PlanReport, exit_code
 from copyhold.policy.settings import assumed_settings
 from copyhold.policy.tenancy import TenantSource
 from tests.support.api import Manifest, ref

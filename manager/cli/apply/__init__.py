@@ -1,1 +1,1 @@
-"""The commands `apply`, `copy` and `delete`."""
+"""`copyhold apply`. The commands `copy`, `delete`, `reconcile` and `permit offer` build on it."""

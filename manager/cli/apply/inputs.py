@@ -10,11 +10,12 @@ from copyhold.apis.kind import EVERY, Parent, kinds
 from copyhold.apis.problems import Invalid, Problem
 from copyhold.apis.reasons import Reason
 from copyhold.manager.cli.apply.options import Options
-from copyhold.manager.cli.common import connect, say
-from copyhold.manager.cli.outage import server_time, warn_of_outage
-from copyhold.manager.cli.plan_sources import PlanSources, looking, read_objects, with_custom_namespaces
-from copyhold.manager.client.apply.session import Session
-from copyhold.manager.client.inspect.rbac import takes
+from copyhold.manager.cli.apply.session import Session
+from copyhold.manager.cli.plan.sources import PlanSources, looking, read_objects, with_custom_namespaces
+from copyhold.manager.cli.rbac.roles import takes
+from copyhold.manager.cli.shared.connection import connect
+from copyhold.manager.cli.shared.outage import server_time, warn_of_outage
+from copyhold.manager.cli.shared.terminal import say
 from copyhold.manager.dryrun.manifests import Found
 from copyhold.manager.kube.config import context_namespace
 

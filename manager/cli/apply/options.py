@@ -5,14 +5,8 @@ from dataclasses import dataclass
 
 import click
 
-from copyhold.manager.cli.common import (
-    cluster_options,
-    connection_options,
-    dry_run_option,
-    file_options,
-    timeout_option,
-    yes_option,
-)
+from copyhold.manager.cli.shared.connection import cluster_options, connection_options
+from copyhold.manager.cli.shared.options import dry_run_option, file_options, timeout_option, verbose_option, yes_option
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -35,7 +29,6 @@ class Options:
 
 
 files_option = file_options()
-verbose_option = click.option("--verbose", is_flag=True, help="List each object of the plan, instead of grouping equal ones.")
 _namespace_option = click.option(
     "-n",
     "--namespace",

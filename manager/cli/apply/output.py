@@ -5,13 +5,14 @@ from functools import partial
 
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import ACCOUNTS_NAMESPACE, Key
-from copyhold.manager.cli.common import NEEDS_USER, put, say
-from copyhold.manager.cli.plan_output import PlanLine, text
-from copyhold.manager.cli.plan_output.groups import MIN_GROUP, Entry, grouped, shortened
-from copyhold.manager.cli.plan_output.targets import row
-from copyhold.manager.client.apply.session import Forecast
-from copyhold.policy.apply.grants import Grants
-from copyhold.policy.apply.progress import Outcome, State, argument
+from copyhold.manager.cli.apply.rules.grants import Grants
+from copyhold.manager.cli.apply.rules.progress import Outcome, State, argument
+from copyhold.manager.cli.apply.session import Forecast
+from copyhold.manager.cli.plan.output import text
+from copyhold.manager.cli.plan.output.groups import MIN_GROUP, Entry, grouped, shortened
+from copyhold.manager.cli.plan.output.targets import PlanLine, row
+from copyhold.manager.cli.shared.exit_codes import NEEDS_USER
+from copyhold.manager.cli.shared.terminal import put, say
 from copyhold.policy.prune.confirmations import confirm_command
 from copyhold.policy.rbac.permissions import Permission, rules
 from copyhold.policy.wording.lists import counted

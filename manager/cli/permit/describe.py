@@ -1,6 +1,6 @@
 """Formats a permit as lines of text, with Secret values shown as digests.
 
-The content comes from users, so `manager.cli.common.plain` neutralizes terminal control characters when a line is printed.
+The content comes from users, so `plain` neutralizes terminal control characters when a line is printed.
 """
 
 from collections import Counter

@@ -5,8 +5,8 @@ from typing import Any
 
 from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Blocked, Forbidden, Gone
-from copyhold.manager.cli.common import say
 from copyhold.manager.cli.permit.options import program
+from copyhold.manager.cli.shared.terminal import say
 from copyhold.manager.client.permits import client
 from copyhold.manager.client.permits.catalog import NotListed, offered
 from copyhold.manager.client.permits.session import Session

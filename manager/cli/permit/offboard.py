@@ -9,16 +9,17 @@ import click
 from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.meta import Key, Manifest
 from copyhold.apis.problems import Gone, Problem
-from copyhold.manager.cli.common import confirm, plain, say
-from copyhold.manager.cli.outage import error_lines
 from copyhold.manager.cli.permit import grants
 from copyhold.manager.cli.permit.options import DONE, FAILED, USAGE, program, warn_once
 from copyhold.manager.cli.permit.table import table
+from copyhold.manager.cli.shared.outage import error_lines
+from copyhold.manager.cli.shared.terminal import confirm, say
 from copyhold.manager.client.permits import client, records
 from copyhold.manager.client.permits.identity import preset_for
 from copyhold.manager.client.permits.session import Session
 from copyhold.manager.client.permits.transition import request_transition
 from copyhold.manager.client.permits.watch import watch_until
+from copyhold.manager.common.frontends import plain
 from copyhold.manager.permits.status import obstacle, phase_of, place_of, status_of
 from copyhold.policy.permits.audit.ending import ending_of
 from copyhold.policy.permits.end.offboarding import (

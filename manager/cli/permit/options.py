@@ -14,8 +14,11 @@ import click
 
 from copyhold.apis.problems import Gone
 from copyhold.apis.values import value_class
-from copyhold.manager.cli.common import NAMESPACE, cluster_options, connect, failing_plainly, impersonation, say, say_warning
-from copyhold.manager.cli.outage import server_time, warn_of_outage
+from copyhold.manager.cli.shared.connection import cluster_options, connect, impersonation
+from copyhold.manager.cli.shared.controller_options import NAMESPACE
+from copyhold.manager.cli.shared.exit_codes import failing_plainly
+from copyhold.manager.cli.shared.outage import server_time, warn_of_outage
+from copyhold.manager.cli.shared.terminal import say, say_warning
 from copyhold.manager.client.permits.session import HOME, PROGRAM, Session
 from copyhold.manager.common.frontends import report_retry
 from copyhold.policy.kube.deep_json import expanded

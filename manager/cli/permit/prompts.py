@@ -7,7 +7,6 @@ import click
 
 from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Invalid
-from copyhold.manager.cli.common import plain
 from copyhold.manager.client.permits.parameters import (
     LARGEST,
     InvalidValue,
@@ -17,6 +16,7 @@ from copyhold.manager.client.permits.parameters import (
     parameters,
     parse_value,
 )
+from copyhold.manager.common.frontends import plain
 from copyhold.manager.dryrun.files import name_of, parse_one, read_text
 
 STANDARD_INPUT = "-"

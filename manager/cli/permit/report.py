@@ -4,7 +4,6 @@ from dataclasses import replace
 
 import click
 
-from copyhold.manager.cli.common import FILE, in_loop, say
 from copyhold.manager.cli.permit.filter_options import filter_options, filters_of
 from copyhold.manager.cli.permit.options import (
     DONE,
@@ -16,6 +15,9 @@ from copyhold.manager.cli.permit.options import (
     permit_command,
     print_document,
 )
+from copyhold.manager.cli.shared.connection import in_loop
+from copyhold.manager.cli.shared.options import FILE
+from copyhold.manager.cli.shared.terminal import say
 
 
 @click.command(cls=Named)

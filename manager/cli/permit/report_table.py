@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from copyhold.manager.cli.columns import aligned
+from copyhold.manager.cli.shared.columns import aligned
 from copyhold.manager.client.permits.report import Report, Trail
 from copyhold.policy.kube.timestamps import format_time
 from copyhold.policy.permits.audit.report import Row

@@ -6,7 +6,6 @@ from typing import TYPE_CHECKING
 
 import click
 
-from copyhold.manager.cli.common import FILE, at_terminal, dry_run_option, in_loop, say
 from copyhold.manager.cli.permit.options import (
     DONE,
     FAILED,
@@ -22,6 +21,9 @@ from copyhold.manager.cli.permit.options import (
     wait_option,
     warn_once,
 )
+from copyhold.manager.cli.shared.connection import in_loop
+from copyhold.manager.cli.shared.options import FILE, dry_run_option
+from copyhold.manager.cli.shared.terminal import at_terminal, say
 from copyhold.manager.client.permits.session import Session
 from copyhold.policy.kube.timestamps import parse_time
 

@@ -4,7 +4,6 @@ from dataclasses import replace
 
 import click
 
-from copyhold.manager.cli.common import confirm, in_loop, plain, say, yes_option
 from copyhold.manager.cli.permit.options import (
     DONE,
     FAILED,
@@ -22,6 +21,10 @@ from copyhold.manager.cli.permit.options import (
     warn_once,
 )
 from copyhold.manager.cli.permit.show import present
+from copyhold.manager.cli.shared.connection import in_loop
+from copyhold.manager.cli.shared.options import yes_option
+from copyhold.manager.cli.shared.terminal import confirm, say
+from copyhold.manager.common.frontends import plain
 
 message_option = click.option("-m", "--message", metavar="TEXT", help="A comment, which is stored in the audit trail.")
 

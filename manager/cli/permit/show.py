@@ -6,7 +6,6 @@ from typing import TYPE_CHECKING
 
 import click
 
-from copyhold.manager.cli.common import in_loop, put, say, say_warning
 from copyhold.manager.cli.permit.options import (
     DONE,
     Access,
@@ -17,6 +16,8 @@ from copyhold.manager.cli.permit.options import (
     print_document,
     verbose_option,
 )
+from copyhold.manager.cli.shared.connection import in_loop
+from copyhold.manager.cli.shared.terminal import put, say, say_warning
 from copyhold.manager.client.permits.session import Session
 
 if TYPE_CHECKING:

@@ -6,8 +6,8 @@ from datetime import datetime
 from rich.cells import cell_len, set_cell_size
 
 from copyhold.apis.meta import Manifest
-from copyhold.manager.cli.columns import GAP, aligned
-from copyhold.manager.cli.common import plain
+from copyhold.manager.cli.shared.columns import GAP, aligned
+from copyhold.manager.common.frontends import plain
 from copyhold.manager.permits.status import count_approvals, digest_of, phase_of, status_of, time_left, who
 from copyhold.policy.permits.audit.ending import ending_of, is_overdue
 from copyhold.policy.permits.audit.excess import excess_of

@@ -2,8 +2,9 @@
 
 import click
 
-from copyhold.manager.cli.common import in_loop, put, say
 from copyhold.manager.cli.permit.options import DONE, Access, Named, output_option, permit_command, print_document
+from copyhold.manager.cli.shared.connection import in_loop
+from copyhold.manager.cli.shared.terminal import put, say
 
 
 @click.command(cls=Named)

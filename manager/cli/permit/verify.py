@@ -4,7 +4,6 @@ from contextlib import ExitStack
 
 import click
 
-from copyhold.manager.cli.common import FILE, in_loop, put, say, say_warning
 from copyhold.manager.cli.permit.options import (
     DONE,
     FAILED,
@@ -16,6 +15,9 @@ from copyhold.manager.cli.permit.options import (
     length,
     permit_command,
 )
+from copyhold.manager.cli.shared.connection import in_loop
+from copyhold.manager.cli.shared.options import FILE
+from copyhold.manager.cli.shared.terminal import put, say, say_warning
 
 
 @click.command(cls=Named)

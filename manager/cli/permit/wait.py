@@ -10,7 +10,6 @@ from rich.text import Text
 
 from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.meta import Manifest
-from copyhold.manager.cli.common import plain
 from copyhold.manager.cli.permit.describe import StyledLine, facts
 from copyhold.manager.cli.permit.options import DONE, FAILED, OVER
 from copyhold.manager.client.overview.controller_health import check_can_start
@@ -18,6 +17,7 @@ from copyhold.manager.client.permits.session import Session
 from copyhold.manager.client.permits.terms import approvers
 from copyhold.manager.client.permits.trail import describe_transition
 from copyhold.manager.client.permits.watch import watch_until
+from copyhold.manager.common.frontends import plain
 from copyhold.manager.permits.status import count_approvals, obstacle, phase_of, place_of, status_of
 
 ENDS: Mapping[str, int] = {Phase.ACTIVE: DONE, Phase.FAILED: FAILED, Phase.DENIED: OVER, Phase.EXPIRED: OVER}

@@ -1,1 +1,1 @@
-"""The commands `status` and `confirm`."""
+"""`copyhold status`."""

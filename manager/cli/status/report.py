@@ -10,19 +10,19 @@ from copyhold.apis.copyhold.tenant import KIND as TENANT
 from copyhold.apis.kind import Kind
 from copyhold.apis.meta import Manifest
 from copyhold.apis.values import value_class
-from copyhold.manager.cli.common import NEEDS_USER
-from copyhold.manager.client.install.leftovers import Leftovers
+from copyhold.manager.cli.shared.exit_codes import NEEDS_USER
+from copyhold.manager.cli.status.leftovers import Leftovers
+from copyhold.manager.cli.status.rules.abandoned import abandoned_findings
+from copyhold.manager.cli.status.rules.accounts import RoleBindings, account_findings
+from copyhold.manager.cli.status.rules.before_upgrade import upgrade_findings
+from copyhold.manager.cli.status.rules.left_data import left_findings
+from copyhold.manager.cli.status.upgrade import UpgradeObjects
 from copyhold.manager.client.overview.controller_health import ControllerHealth, Health
 from copyhold.manager.client.overview.namespace_view import NamespaceView
 from copyhold.manager.client.overview.subjects import Source
-from copyhold.manager.client.overview.upgrade import UpgradeObjects
-from copyhold.policy.findings.abandoned import abandoned_findings
-from copyhold.policy.findings.accounts import RoleBindings, account_findings
-from copyhold.policy.findings.before_upgrade import upgrade_findings
 from copyhold.policy.findings.collect import findings
 from copyhold.policy.findings.coverage import Coverage
 from copyhold.policy.findings.finding import Finding, Urgency
-from copyhold.policy.findings.left_data import left_findings
 from copyhold.policy.findings.permits import Remains
 from copyhold.policy.findings.upgrade import application_findings, role_findings
 from copyhold.policy.kube.timestamps import format_time

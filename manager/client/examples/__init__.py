@@ -1,1 +1,1 @@
-"""Runs example folders for `copyhold test`. Each folder serves as documentation, a test and a starting point."""
+"""Reads example folders, for `copyhold test`, `up --load` and `plan`."""

@@ -25,7 +25,7 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.values import value_class
 from copyhold.manager.client.examples.roles import bound_roles
 from copyhold.manager.client.examples.script import Script, ScriptStep
-from copyhold.manager.client.inspect.inputs import check_served
+from copyhold.manager.client.planner.inputs import check_served
 from copyhold.manager.dryrun.files import parse_one, read_text
 from copyhold.manager.dryrun.manifests import Found, read
 from copyhold.policy.account import by_family

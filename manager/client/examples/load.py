@@ -12,7 +12,7 @@ from copyhold.apis.values import value_class
 from copyhold.manager.client.examples.example import CLUSTER, EXPECT, PARENT, Setup, accounts_of, script
 from copyhold.manager.client.examples.script import Script
 from copyhold.manager.client.examples.users import users_of
-from copyhold.manager.client.inspect.inputs import check_served, copyhold_objects
+from copyhold.manager.client.planner.inputs import check_served, copyhold_objects
 from copyhold.manager.dryrun.files import name_of, read_text
 from copyhold.manager.dryrun.manifests import Found, Skipped, helm_hook_warnings, is_script, scan
 from copyhold.policy.plan.order import rank

@@ -13,7 +13,7 @@ from copyhold.manager.admission.serve import Serving, serving
 from copyhold.manager.admission.sync import remove
 from copyhold.manager.admission.webhooks import NAME, Service, Url
 from copyhold.manager.app.connect import endpoint
-from copyhold.manager.client.install.installer import temporary_install
+from copyhold.manager.client.installer import temporary_install
 from copyhold.manager.embedded.cluster import Embedded
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.kube.interfaces import Resource

@@ -7,7 +7,7 @@ import click
 import pytest
 
 from copyhold.apis.problems import Unavailable
-from copyhold.manager.cli.platform_options import PLATFORMS, chosen_preset
+from copyhold.manager.cli.run.platform_options import PLATFORMS, chosen_preset
 from copyhold.manager.kube.platform import with_platform
 from copyhold.policy.platforms import PRESETS, Preset
 from copyhold.policy.settings import DEFAULTS

@@ -11,10 +11,10 @@ from structlog.testing import capture_logs
 from copyhold.apis.intent import Identity
 from copyhold.apis.kind import EVERY
 from copyhold.manager.app.publisher import PERIOD, RETRY, Publisher, settings_of
-from copyhold.manager.cli.outage import warn_of_outage
-from copyhold.manager.cli.plan_sources import PlanSources, ValuesFile
+from copyhold.manager.cli.console.viewer import Viewer
+from copyhold.manager.cli.plan.sources import PlanSources, ValuesFile
+from copyhold.manager.cli.shared.outage import warn_of_outage
 from copyhold.manager.client.overview.controller_health import check_can_start, read_health
-from copyhold.manager.client.web.viewer import Viewer
 from copyhold.manager.election.elector import NoElection
 from copyhold.manager.election.group import ElectionGroup
 from copyhold.manager.kube.client import ApiCluster

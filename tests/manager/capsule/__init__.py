@@ -1,1 +1,1 @@
-"""Tests of `manager.client.capsule`."""
+"""Tests of `manager.cli.import_capsule`."""

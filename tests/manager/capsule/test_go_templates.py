@@ -6,7 +6,7 @@ import pytest
 import yaml
 
 from copyhold.apis.problems import Invalid
-from copyhold.manager.client.capsule.go_templates import translate
+from copyhold.manager.cli.import_capsule.go_templates import translate
 from copyhold.manager.render import gogroup
 from copyhold.manager.render.gotemplate.errors import TemplateError
 from copyhold.manager.render.gotemplate.template import parse

@@ -16,9 +16,9 @@ from copyhold.apis.crd import crd
 from copyhold.apis.intent import Family, Identity
 from copyhold.apis.kind import EVERY, NATIVE, Kind, kinds, parents
 from copyhold.manager.app.settings import Settings
-from copyhold.manager.cli import common
 from copyhold.manager.cli.commands import main
-from copyhold.manager.cli.common import plain
+from copyhold.manager.cli.shared import controller_options
+from copyhold.manager.common.frontends import plain
 from copyhold.policy.defaults import IMPERSONATION
 from copyhold.policy.settings import FLAGS, ControllerSettings
 from tests.support.chart_values import values_flag
@@ -198,7 +198,7 @@ def settings_with(**flags: Any) -> Settings:
 
 
 def test_run_has_defaults_for_everything(started: list[Any], monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    monkeypatch.setattr(common, "ACCOUNT", tmp_path)
+    monkeypatch.setattr(controller_options, "ACCOUNT", tmp_path)
     assert call("run", "--identity", "me").exit_code == 0
     assert started == [("info", None), settings_with(identity="me", listen="127.0.0.1:8080")]
 
@@ -206,7 +206,7 @@ def test_run_has_defaults_for_everything(started: list[Any], monkeypatch: pytest
 def test_run_in_a_pod_knows_its_namespace(started: list[Any], monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     (tmp_path / "namespace").write_text("tools\n")
     (tmp_path / "token").write_text("x")
-    monkeypatch.setattr(common, "ACCOUNT", tmp_path)
+    monkeypatch.setattr(controller_options, "ACCOUNT", tmp_path)
     assert call("run", "--identity", "me").exit_code == 0
     assert started[1] == settings_with(identity="me", namespace="tools", listen=":8080")
 

@@ -5,8 +5,8 @@ import json
 import pytest
 from click.testing import CliRunner
 
-from copyhold.manager.cli.common import console_url
-from copyhold.manager.cli.console_command import console
+from copyhold.manager.cli.console.command import console
+from copyhold.manager.cli.shared.controller_options import console_url
 from copyhold.manager.kube.config import load_server
 
 SHARED = ["--oidc-issuer=https://sso.example", "--oidc-client-id=console", "--external-url=https://copyhold.example"]
@@ -45,7 +45,7 @@ def kubeconfig(tmp_path, user: dict, **cluster) -> str:
     ],
 )
 def test_wrong_options_end_the_command_before_it_listens(tmp_path, monkeypatch, arguments, cluster, code, text) -> None:
-    monkeypatch.setattr("copyhold.manager.client.web.server.listen", None)
+    monkeypatch.setattr("copyhold.manager.cli.console.server.listen", None)
     result = CliRunner().invoke(console, [*arguments, "--kubeconfig", kubeconfig(tmp_path, {}, **cluster)])
     assert (result.exit_code, text in result.output, "hunter2" in result.output) == (code, True, False), result.output
 

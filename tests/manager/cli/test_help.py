@@ -13,10 +13,10 @@ from click.testing import CliRunner
 from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.kind import EVERY, NATIVE
 from copyhold.manager.cli.commands import main
-from copyhold.manager.cli.family_options import FAMILIES
-from copyhold.manager.cli.permit.main import permit
+from copyhold.manager.cli.permit.command import permit
 from copyhold.manager.cli.permit.show import PHASES
 from copyhold.manager.cli.reference import contexts, page
+from copyhold.manager.cli.shared.family_options import FAMILIES
 
 each = pytest.mark.parametrize("context", list(contexts()), ids=lambda context: context.command_path)
 

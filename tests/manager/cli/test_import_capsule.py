@@ -6,7 +6,7 @@ import pytest
 import yaml
 
 from copyhold.apis.capsule import API_VERSION
-from copyhold.manager.client.examples.catalog import root
+from copyhold.manager.cli.init.catalog import root
 from tests.support.api import Manifest, ref
 from tests.support.capsule_permits import ADD_ON, GLOBAL, LOCAL, closed, permit_template
 from tests.support.replications import import_capsule, printed, replication

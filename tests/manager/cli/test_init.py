@@ -10,7 +10,7 @@ import yaml
 from click.testing import CliRunner, Result
 
 from copyhold.manager.cli.commands import main
-from copyhold.manager.client.examples import catalog
+from copyhold.manager.cli.init import catalog
 from copyhold.manager.client.examples.example import setup
 from copyhold.manager.client.examples.load import load
 from tests.support.console import signed_in

@@ -8,8 +8,8 @@ import pytest
 from click.testing import CliRunner
 
 from copyhold.manager.cli.commands import main
-from copyhold.manager.cli.kubectl_syntax import command_first, in_click_syntax
 from copyhold.manager.cli.reference import contexts
+from copyhold.manager.cli.shared.kubectl_syntax import command_first, in_click_syntax
 
 COMMANDS = {each.command_path: each.command for each in contexts() if not isinstance(each.command, click.Group)}
 WITHOUT_IMPERSONATION = {"copyhold copy", "copyhold run", "copyhold test"}

@@ -15,9 +15,10 @@ from copyhold.apis.intent import Identity
 from copyhold.apis.meta import Manifest
 from copyhold.apis.stakater import LEGACY, V1
 from copyhold.manager.cli.commands import main
-from copyhold.manager.cli.plan_output import document, lines
-from copyhold.manager.client.inspect.plan import COLLECTED, Planner, plan
-from copyhold.manager.client.inspect.plan_report import PlanReport, exit_code
+from copyhold.manager.cli.plan.output.structured import document
+from copyhold.manager.cli.plan.output.text import lines
+from copyhold.manager.client.planner.plan import COLLECTED, Planner, plan
+from copyhold.manager.client.planner.plan_report import PlanReport, exit_code
 from copyhold.manager.dryrun.folder import Folder, Found, openapi
 from copyhold.manager.dryrun.preview import FieldChange, OfflinePreview
 from copyhold.manager.render.coercion import Schemas

@@ -14,10 +14,11 @@ from copyhold.apis.problems import Blocked, Forbidden, Invalid
 from copyhold.apis.reasons import Reason
 from copyhold.manager.cli.apply.output import grant_lines, object_lines
 from copyhold.manager.cli.commands import main
-from copyhold.manager.cli.plan_output import document, lines
-from copyhold.manager.cli.plan_output.markdown import comment, failure_comment
-from copyhold.manager.client.inspect.plan_report import Claims, Omission, PlannedTarget, PlanReport, PlanState, Wait
-from copyhold.manager.client.inspect.waits import while_cordoned
+from copyhold.manager.cli.plan.output.markdown import comment, failure_comment
+from copyhold.manager.cli.plan.output.structured import document
+from copyhold.manager.cli.plan.output.text import lines
+from copyhold.manager.client.planner.plan_report import Claims, Omission, PlannedTarget, PlanReport, PlanState, Wait
+from copyhold.manager.client.planner.waits import while_cordoned
 from copyhold.manager.dryrun.preview import FieldChange, Preview
 from copyhold.manager.reconcile.read.plan_context import UnitProblem
 from copyhold.policy.plan.decision import PRUNES, Decision, Verb

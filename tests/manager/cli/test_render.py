@@ -7,7 +7,7 @@ import pytest
 from click.testing import CliRunner
 
 from copyhold.manager.cli.commands import main
-from copyhold.manager.cli.plan_output.text import OFFLINE
+from copyhold.manager.cli.plan.output.text import OFFLINE
 from copyhold.manager.common.yaml_reader import documents
 from tests.support.manager.render_command import NAMESPACE, PARENT, call
 

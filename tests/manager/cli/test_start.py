@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from copyhold.manager.cli.common import in_loop
-from copyhold.manager.client.inspect.target_previews import progress_bar
+from copyhold.manager.cli.shared.connection import in_loop
+from copyhold.manager.client.planner.target_previews import progress_bar
 
 ROOT = Path(__file__).parents[3]
 

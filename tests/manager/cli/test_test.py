@@ -8,8 +8,8 @@ from click.testing import CliRunner
 from rich.console import Console
 
 from copyhold.manager.cli.commands import main
-from copyhold.manager.cli.test import Printer
-from copyhold.manager.client.examples.runner import ExampleResult, StepResult
+from copyhold.manager.cli.test.runner import ExampleResult, StepResult
+from copyhold.manager.cli.test.steps import Printer
 
 FOLDER = Path(__file__).parents[3] / "examples" / "adopt"
 

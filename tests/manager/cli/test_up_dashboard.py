@@ -12,7 +12,7 @@ from copyhold.apis.meta import Key, Ref
 from copyhold.apis.problems import Blocked, Problem, Stale
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
-from copyhold.manager.cli.up_dashboard import ActivityLine, LastActivity, ParentRow, TargetRow, Watcher, board, rows, short_age
+from copyhold.manager.cli.up.dashboard import ActivityLine, LastActivity, ParentRow, TargetRow, Watcher, board, rows, short_age
 from copyhold.manager.kube.interfaces import Cluster, Resource
 from copyhold.manager.reconcile.state.inventory import Inventory
 from copyhold.manager.reconcile.state.outcome import Outcome

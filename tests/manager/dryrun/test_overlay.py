@@ -6,7 +6,7 @@ import subprocess
 import pytest
 
 from copyhold.apis.problems import Invalid
-from copyhold.manager.cli.common import connect
+from copyhold.manager.cli.shared.connection import connect
 from copyhold.manager.dryrun.folder import Folder, Found
 from copyhold.manager.dryrun.overlay import Overlay, apply_file
 from copyhold.manager.kube.resources import NAMESPACES, SECRETS

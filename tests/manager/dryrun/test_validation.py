@@ -7,7 +7,7 @@ import yaml
 
 from copyhold.apis.meta import Ref
 from copyhold.apis.problems import Invalid
-from copyhold.manager.client.inspect.inputs import check_served
+from copyhold.manager.client.planner.inputs import check_served
 from copyhold.manager.dryrun.builtin_kinds import well_known
 from copyhold.manager.dryrun.folder import Folder, Found, openapi
 from copyhold.manager.dryrun.preview import no_preview

@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from copyhold.apis.meta import Manifest
-from copyhold.manager.client.examples.diff import difference, field, managers, matches, project
+from copyhold.manager.cli.test.diff import difference, field, managers, matches, project
 
 VALUES = st.recursive(
     st.none() | st.booleans() | st.integers(-3, 3) | st.text("ab", max_size=2),

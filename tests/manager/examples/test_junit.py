@@ -2,8 +2,8 @@
 
 from xml.etree import ElementTree
 
-from copyhold.manager.client.examples.junit import junit
-from copyhold.manager.client.examples.runner import ExampleResult, StepResult
+from copyhold.manager.cli.test.junit import junit
+from copyhold.manager.cli.test.runner import ExampleResult, StepResult
 
 
 def test_example_becomes_a_test_suite_and_each_step_a_test_case() -> None:

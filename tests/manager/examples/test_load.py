@@ -6,7 +6,7 @@ import pytest
 
 from copyhold.apis.intent import Family, Identity
 from copyhold.apis.problems import Invalid
-from copyhold.manager.client.examples import catalog
+from copyhold.manager.cli.init import catalog
 from copyhold.manager.client.examples.load import load
 
 OBJECTS = """

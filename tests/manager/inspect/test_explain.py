@@ -13,7 +13,7 @@ from copyhold.apis.meta import Key, Manifest
 from copyhold.apis.problems import Gone
 from copyhold.apis.record import Record
 from copyhold.manager.cli.commands import main
-from copyhold.manager.client.inspect.plan import Inventories
+from copyhold.manager.client.planner.plan import Inventories
 from tests.support.api import ref
 from tests.support.chart_values import templates_as
 from tests.support.instances import single, spread, template

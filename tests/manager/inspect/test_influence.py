@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from copyhold.apis.intent import Family
-from copyhold.manager.client.inspect.influence import others, with_parameter
+from copyhold.manager.cli.explain.influence import others, with_parameter
 from copyhold.policy.kube.goscalars import is_bool, is_float
 from tests.support.instances import template
 

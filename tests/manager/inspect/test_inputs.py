@@ -2,7 +2,7 @@
 
 import pytest
 
-from copyhold.manager.client.inspect.inputs import InputErrors, check_enabled, check_fields, check_served
+from copyhold.manager.client.planner.inputs import InputErrors, check_enabled, check_fields, check_served
 from copyhold.manager.dryrun.manifests import Found
 
 NATIVE = "copyhold.dev/v1alpha1"

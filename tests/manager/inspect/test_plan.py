@@ -16,9 +16,10 @@ from copyhold.apis.meta import GROUP, PAUSE_ROLLOUT, Manifest
 from copyhold.apis.problems import Blocked, Forbidden, Invalid, Problem
 from copyhold.apis.reasons import Reason
 from copyhold.manager.cli.commands import main
-from copyhold.manager.cli.plan_output import document, lines
-from copyhold.manager.client.inspect.plan import Planner, plan, select_parents
-from copyhold.manager.client.inspect.plan_report import COUNTS, PlannedTarget, PlanReport, PlanState, exit_code, summary
+from copyhold.manager.cli.plan.output.structured import document
+from copyhold.manager.cli.plan.output.text import lines
+from copyhold.manager.client.planner.plan import Planner, plan, select_parents
+from copyhold.manager.client.planner.plan_report import COUNTS, PlannedTarget, PlanReport, PlanState, exit_code, summary
 from copyhold.manager.dryrun.folder import Folder, Found, openapi
 from copyhold.manager.dryrun.preview import FieldChange, OfflinePreview, Preview
 from copyhold.manager.reconcile.read.plan_context import UnitProblem

@@ -8,7 +8,7 @@ from click.testing import CliRunner
 
 from copyhold.apis.problems import Unavailable
 from copyhold.manager.cli.commands import main
-from copyhold.manager.client.install.hook_binding import bound_to_installation
+from copyhold.manager.cli.uninstall.hook_binding import bound_to_installation
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.policy.kube.hook_job import is_hook_binding, is_left_over
 from tests.realserver.access import Access

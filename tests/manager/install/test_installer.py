@@ -9,7 +9,7 @@ from copyhold.apis.kind import NATIVE, kinds
 from copyhold.apis.meta import Ref
 from copyhold.apis.problems import Forbidden, Gone, Invalid
 from copyhold.manager.app.connect import endpoint
-from copyhold.manager.client.install.installer import Installed, install, remove
+from copyhold.manager.client.installer import Installed, install, remove
 from copyhold.manager.embedded.cluster import Embedded
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.kube.dynamic import DynamicClient

@@ -6,8 +6,8 @@ from copyhold.apis.copyhold import globaltenantresource, resourcepermit
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Ref
 from copyhold.apis.record import Record
-from copyhold.manager.client.install.obstacles import in_cordon
-from copyhold.manager.client.install.uninstall import is_retained
+from copyhold.manager.cli.uninstall.obstacles import in_cordon
+from copyhold.manager.cli.uninstall.steps import is_retained
 from tests.support.api import ref
 from tests.support.stage import config_map, group
 

@@ -7,7 +7,7 @@ import pytest
 from copyhold.apis.copyhold.resourcepermit import KIND
 from copyhold.apis.kind import Parent
 from copyhold.apis.problems import Forbidden, Unavailable
-from copyhold.manager.client.install import permits
+from copyhold.manager.cli.uninstall import permits
 
 
 @pytest.mark.parametrize(("problem", "left"), [(Forbidden("refused"), {"a"}), (Unavailable("no webhook"), {"a", "b"})])

@@ -10,7 +10,7 @@ from copyhold.apis.kind import EVERY, parents
 from copyhold.apis.meta import ACCOUNT_PREFIX, MANAGED, PARENT_PREFIX, PROTECTED, TARGET_PREFIX, Manifest
 from copyhold.apis.problems import Forbidden, Invalid
 from copyhold.manager.cli.commands import main
-from copyhold.manager.client.install.release import Administrator, check_parents, free, parents_of, whoami
+from copyhold.manager.client.leftovers.unlock import Administrator, check_parents, free, parents_of, whoami
 from copyhold.manager.kube.interfaces import Resource
 from copyhold.manager.kube.restmapper import resolve_kind
 from tests.manager.admission.actors import Bench, field_manager
@@ -166,7 +166,7 @@ def test_a_parent_that_arrives_during_the_question_keeps_its_metadata(
 ) -> None:
     body = bench.object("settings", data={"a": "1"})
     bench.held(body, parent="dead-1")
-    monkeypatch.setattr("copyhold.manager.cli.release.confirm", lambda *_, **__: bool(bench.held(body, parent="new-1")))
+    monkeypatch.setattr("copyhold.manager.cli.release.command.confirm", lambda *_, **__: bool(bench.held(body, parent="new-1")))
     result = call("release", selection, "-n", bench.namespace, "--kubeconfig", kubeconfig)
     assert result.exit_code == 0, result.output
     labels = api.get(body).expect(200).body["metadata"].get("labels")

@@ -3,7 +3,7 @@
 from unittest.mock import AsyncMock
 
 from copyhold.apis.problems import Expired
-from copyhold.manager.client.install.search import search
+from copyhold.manager.client.leftovers.search import search
 from copyhold.manager.kube.interfaces import Listing, Resource
 
 CONFIG_MAPS = Resource("", "v1", "ConfigMap", "configmaps", namespaced=True, verbs=frozenset({"list", "patch"}))

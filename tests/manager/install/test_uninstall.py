@@ -12,9 +12,9 @@ from copyhold.apis.kind import NATIVE, Parent, kinds
 from copyhold.apis.meta import Manifest
 from copyhold.apis.reasons import Reason
 from copyhold.manager.admission.sync import keep as keep_policies
-from copyhold.manager.client.install import uninstall
-from copyhold.manager.client.install.release import whoami
-from copyhold.manager.client.install.uninstall import Only, UninstallFailure, alive, farewell
+from copyhold.manager.cli.uninstall import steps as uninstall
+from copyhold.manager.cli.uninstall.steps import Only, UninstallFailure, alive, farewell
+from copyhold.manager.client.leftovers.unlock import whoami
 from copyhold.manager.kube.client import ApiCluster
 from tests.realserver.access import Access
 from tests.support.api import Api, eventually, ref

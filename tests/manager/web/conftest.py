@@ -6,8 +6,8 @@ from dataclasses import dataclass
 import httpx
 import pytest
 
-from copyhold.manager.client.web.server import serving
-from copyhold.manager.client.web.viewer import Viewer
+from copyhold.manager.cli.console.server import serving
+from copyhold.manager.cli.console.viewer import Viewer
 from tests.realserver.access import Access
 from tests.support.console import root_of
 from tests.support.controller import endpoint

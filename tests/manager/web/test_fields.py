@@ -3,7 +3,7 @@
 import pytest
 
 from copyhold.apis.problems import Invalid
-from copyhold.manager.client.web.fields import fields_of, read_params, start_of
+from copyhold.manager.cli.console.fields import fields_of, read_params, start_of
 
 STRINGS = {"type": "array", "items": {"type": "string"}}
 VERBS = {"type": "array", "items": {"type": "string", "enum": ["get", "list"]}}

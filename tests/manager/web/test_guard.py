@@ -5,7 +5,7 @@ import re
 import pytest
 
 from copyhold.apis.problems import Invalid
-from copyhold.manager.client.web.server import ROUTES, serving
+from copyhold.manager.cli.console.server import ROUTES, serving
 
 STATIC = "/static/console.js"
 EVERY_ROUTE = [(method, re.sub(r"{.*?}", "x", path)) for method, path, _ in ROUTES] + [("GET", STATIC)]

@@ -3,7 +3,7 @@
 from copy import deepcopy
 from unittest.mock import Mock
 
-from copyhold.manager.client.web.interning import derived, interned
+from copyhold.manager.cli.console.interning import derived, interned
 
 READ = {"metadata": {"uid": "u", "resourceVersion": "1", "managedFields": []}, "spec": {"reason": "INC-7"}}
 

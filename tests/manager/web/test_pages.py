@@ -15,13 +15,13 @@ from copyhold.apis.meta import PAUSE_ROLLOUT
 from copyhold.apis.problems import Blocked, Forbidden, Unavailable
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
+from copyhold.manager.cli.console import catalog, namespace_list, overview, review, server
+from copyhold.manager.cli.console.page import Page
+from copyhold.manager.cli.console.preview import diff_lines
+from copyhold.manager.cli.console.rendering import breakable, coded, visible
+from copyhold.manager.cli.console.subjects import Subjects
+from copyhold.manager.cli.console.viewer import Found
 from copyhold.manager.client.overview.controller_health import ControllerHealth, Health
-from copyhold.manager.client.web import catalog, namespace_list, overview, review, server
-from copyhold.manager.client.web.page import Page
-from copyhold.manager.client.web.preview import diff_lines
-from copyhold.manager.client.web.rendering import breakable, coded, visible
-from copyhold.manager.client.web.subjects import Subjects
-from copyhold.manager.client.web.viewer import Found
 from copyhold.manager.kube.resources import CONFIG_MAPS
 from copyhold.policy.permits.approval.terms import TOO_LONG
 from copyhold.policy.permits.status.conditions import with_ready
@@ -325,7 +325,7 @@ async def test_only_a_shared_console_offers_to_sign_out(served, monkeypatch, sha
 )
 @pytest.mark.usefixtures("waiting")
 async def test_every_page_shows_the_health_of_the_controller_from_one_read(served, monkeypatch, health, text) -> None:
-    monkeypatch.setattr("copyhold.manager.client.web.viewer.read_health", read := AsyncMock(side_effect=[health]))
+    monkeypatch.setattr("copyhold.manager.cli.console.viewer.read_health", read := AsyncMock(side_effect=[health]))
     served.client.headers["Copyhold-Refresh"] = "1"
     for path in ("/overview", "/resources", GRID, "/permits", "/permits/shop/x", "/missing"):
         page = (await served.client.get(path)).text

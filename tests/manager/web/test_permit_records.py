@@ -7,10 +7,10 @@ import pytest
 
 from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Forbidden
+from copyhold.manager.cli.console import overview
+from copyhold.manager.cli.console.subjects import Subjects
+from copyhold.manager.cli.console.viewer import Found
 from copyhold.manager.client.overview import remains
-from copyhold.manager.client.web import overview
-from copyhold.manager.client.web.subjects import Subjects
-from copyhold.manager.client.web.viewer import Found
 from tests.manager.cli.permit.fake_cluster import FakeCluster, record
 from tests.manager.permits.lifecycle import BOB, Life
 from tests.manager.web.test_pages import versioned

@@ -4,7 +4,7 @@ import ast
 import re
 from pathlib import Path
 
-from copyhold.manager.client.web.remedies import for_browser
+from copyhold.manager.cli.console.remedies import for_browser
 
 ROOT = Path(__file__).parents[3]
 SOURCES = (

@@ -5,8 +5,8 @@ import ssl
 
 import pytest
 
-from copyhold.manager.client.web.oidc import Token
-from copyhold.manager.client.web.sessions import Sessions
+from copyhold.manager.cli.console.oidc import Token
+from copyhold.manager.cli.console.sessions import Sessions
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.transport.endpoint import Bearer, Endpoint
 from tests.support.timeouts import scaled

@@ -12,8 +12,8 @@ from joserfc.jwk import OctKey
 from joserfc.util import json_b64encode
 from yarl import URL
 
-from copyhold.manager.client.web import server
-from copyhold.manager.client.web.sign_in import SESSION_COOKIE, SIGN_IN_SECONDS
+from copyhold.manager.cli.console import server
+from copyhold.manager.cli.console.sign_in import SESSION_COOKIE, SIGN_IN_SECONDS
 from tests.support.console import MARKUP
 from tests.support.oidc import CLIENT, LIFETIME, SECRET, new_key
 from tests.support.shared_console import ORIGIN, SharedConsole, sharing
@@ -244,7 +244,7 @@ def test_every_route_refuses_a_cross_origin_request(shared) -> None:
 
 
 def test_a_session_ends_by_sign_out_expiry_or_refusal(shared, monkeypatch) -> None:
-    monkeypatch.setattr("copyhold.manager.client.web.viewer.HEARTBEAT_SECONDS", 0)
+    monkeypatch.setattr("copyhold.manager.cli.console.viewer.HEARTBEAT_SECONDS", 0)
     browser = shared.signed_in("alice")
     cookie = f"{SESSION_COOKIE}={browser.cookies[SESSION_COOKIE]}"
     assert "You have signed out" in browser.post("/sign-out").text

@@ -7,10 +7,10 @@ import pytest
 from copyhold.apis.copyhold import globalresourcepermittemplate
 from copyhold.apis.kind import Parent, find
 from copyhold.apis.stakater import V2
+from copyhold.manager.cli.status.rules.before_upgrade import Installation, upgrade_findings
+from copyhold.manager.cli.status.rules.lost_templates import losses
 from copyhold.policy.account import Accounts
 from copyhold.policy.defaults import IMPERSONATION
-from copyhold.policy.findings.before_upgrade import Installation, upgrade_findings
-from copyhold.policy.findings.lost_templates import losses
 from copyhold.policy.platforms import NO_PRESET, detected_preset
 from copyhold.policy.tenancy import tenancy
 from copyhold.policy.upgrade.settings import needs_upgrade

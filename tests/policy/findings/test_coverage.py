@@ -6,7 +6,7 @@ import pytest
 
 from copyhold.apis.meta import TENANT_LABEL, Key
 from copyhold.apis.selector import Selector
-from copyhold.policy.findings.absence import absence
+from copyhold.manager.cli.explain.rules.absence import absence
 from copyhold.policy.findings.collect import findings
 from copyhold.policy.findings.coverage import Service, coverage, coverages
 from copyhold.policy.findings.places import ListedTargets

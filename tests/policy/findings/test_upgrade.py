@@ -3,10 +3,10 @@
 import pytest
 
 from copyhold.apis.meta import GROUP, OFFER
-from copyhold.policy.apply.offer import Offer, offer_binder, offer_template
 from copyhold.policy.findings.collect import findings
 from copyhold.policy.findings.upgrade import application_findings, role_findings
 from copyhold.policy.kube.argocd import COMPARE_OPTIONS, TRACKING_ID
+from copyhold.policy.offer import Offer, offer_binder, offer_template
 from copyhold.policy.rbac.generated import ENDS_WITH_PARENT, LABELS, MANAGED_BY, role_name
 from copyhold.policy.rbac.root_binding import ROLE_LIST
 from tests.support.policy.findings import NOW, READY, ago, subject

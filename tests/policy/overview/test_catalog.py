@@ -1,6 +1,6 @@
 """The search for permit templates."""
 
-from copyhold.policy.overview.catalog import grouped, likely_first
+from copyhold.manager.cli.console.rules.catalog import grouped, likely_first
 
 LOCAL = {"kind": "ResourcePermitTemplate", "metadata": {"name": "debug", "namespace": "y"}}
 GLOBAL = {"kind": "GlobalResourcePermitTemplate", "metadata": {"name": "debug"}, "status": {"namespaces": ["x", "deleted"]}}

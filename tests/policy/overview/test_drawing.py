@@ -5,8 +5,8 @@ import pytest
 from copyhold.apis.intent import Rollout, Stage
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
-from copyhold.policy.overview.grid import fits_grid, rows_of
-from copyhold.policy.overview.stages import stages_of
+from copyhold.manager.cli.console.rules.grid import fits_grid, rows_of
+from copyhold.manager.cli.console.rules.stages import stages_of
 from copyhold.policy.rollout.progress import Progress
 from tests.support.build import ref
 

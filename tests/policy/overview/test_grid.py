@@ -10,7 +10,7 @@ from copyhold.apis.copyhold.globaltenantresource import KIND
 from copyhold.apis.kind import Parent
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED, Record
-from copyhold.policy.overview.grid import columns_of, matching, rows_of
+from copyhold.manager.cli.console.rules.grid import columns_of, matching, rows_of
 from copyhold.policy.overview.states import State, parent_standing, state_of, unit_standings
 from tests.support.build import ref
 

@@ -4,7 +4,7 @@ import pytest
 
 from copyhold.apis.intent import Group, Instance, Intent, KeyRef, ParameterValue, Scope, ScopeKind
 from copyhold.apis.meta import Ref
-from copyhold.policy.overview.outline import flows_of
+from copyhold.manager.cli.console.rules.outline import flows_of
 from tests.support.policy.findings import subject
 from tests.support.stage import config_map, group
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from copyhold.policy.overview.parent_manifest import shown_parent
+from copyhold.manager.cli.console.rules.parent_manifest import shown_parent
 from copyhold.policy.ssa.payload import LAST_APPLIED
 from tests.support.policy.findings import READY, subject
 from tests.support.stage import config_map, group

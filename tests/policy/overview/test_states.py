@@ -3,11 +3,11 @@
 import pytest
 
 from copyhold.apis.problems import Blocked
-from copyhold.manager.client.web.standings import alarms_of
+from copyhold.manager.cli.console.rules.names import parent_name, rollout_name
+from copyhold.manager.cli.console.rules.namespaces import Share, namespace_rows, selected_by, tally_of
+from copyhold.manager.cli.console.standings import alarms_of
 from copyhold.policy.findings.collect import findings
 from copyhold.policy.findings.places import ListedTargets
-from copyhold.policy.overview.names import parent_name, rollout_name
-from copyhold.policy.overview.namespaces import Share, namespace_rows, selected_by, tally_of
 from copyhold.policy.overview.offers import check_takes_request
 from copyhold.policy.tenancy import Tenancy
 from tests.support.policy.findings import BLOCKED, BROKEN, CASES, NOW, PAUSED, READY, ago, items, permit, rollout, subject

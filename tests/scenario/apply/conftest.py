@@ -7,7 +7,7 @@ from unittest.mock import patch
 import pytest
 import yaml
 
-from copyhold.manager.client.apply import following
+from copyhold.manager.cli.apply import wait as following
 from tests.scenario.apply.user import User
 from tests.support import stage as stages
 from tests.support.embedded import beside

@@ -9,7 +9,7 @@ import yaml
 
 from copyhold.apis.meta import REQUEST_RECONCILE, TENANT_LABEL
 from copyhold.apis.problems import Unavailable
-from copyhold.manager.client.apply import checks, writes
+from copyhold.manager.cli.apply import checks, writes
 from tests.scenario.apply.user import User, generated, parent_of, permitted
 from tests.scenario.removal.manifests import DISPOSABLE
 from tests.support.api import eventually, ref

@@ -10,7 +10,8 @@ import pytest
 
 from copyhold.apis.meta import MANAGED, TENANT_LABEL
 from copyhold.apis.problems import Unavailable
-from copyhold.manager.cli.apply import applying, deleting
+from copyhold.manager.cli.apply import steps as applying
+from copyhold.manager.cli.delete import steps as deleting
 from copyhold.manager.kube.client import ApiCluster
 from tests.scenario.apply.user import User, generated, parent_of
 from tests.support.api import eventually, ref

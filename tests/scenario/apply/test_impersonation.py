@@ -4,8 +4,8 @@ import pytest
 
 from copyhold.apis.intent import Identity
 from copyhold.manager.app.publisher import settings_of
-from copyhold.manager.cli import controller_settings
-from copyhold.manager.client.apply import accounts
+from copyhold.manager.cli.apply import accounts
+from copyhold.manager.cli.shared import controller_settings
 from copyhold.policy.account import Accounts
 from copyhold.policy.settings import DEFAULTS
 from tests.scenario.apply.user import generated, parent_of

@@ -4,7 +4,7 @@ from unittest.mock import patch
 
 import pytest
 
-from copyhold.manager.cli.apply import applying
+from copyhold.manager.cli.apply import steps as applying
 from tests.scenario.apply.user import parent_of
 from tests.support.api import ref
 from tests.support.stage import RBAC, config_map

@@ -3,8 +3,8 @@
 import pytest
 
 from copyhold.apis.problems import Unavailable
-from copyhold.manager.cli.outage import error_lines
-from copyhold.manager.client.apply import following
+from copyhold.manager.cli.apply import wait as following
+from copyhold.manager.cli.shared.outage import error_lines
 from copyhold.manager.client.overview import controller_health
 from copyhold.manager.client.overview.controller_health import ControllerHealth, Health
 from copyhold.manager.kube.errors import RequestInfo, problem

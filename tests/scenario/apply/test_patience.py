@@ -10,9 +10,11 @@ import pytest
 from copyhold.apis.copyhold.globaltenantresource import KIND
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import REQUEST_RECONCILE, Key
-from copyhold.manager.client.apply import following, ordering, requesting
+from copyhold.manager.cli.apply import reconcile_requests as requesting
+from copyhold.manager.cli.apply import wait as following
+from copyhold.manager.cli.apply import write_order as ordering
+from copyhold.manager.cli.apply.rules.progress import Outcome, State
 from copyhold.policy.agenda.requests import HANDLED
-from copyhold.policy.apply.progress import Outcome, State
 
 
 def failed(message):

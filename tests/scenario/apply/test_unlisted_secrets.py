@@ -4,7 +4,7 @@ import pytest
 
 from copyhold.apis.intent import Identity
 from copyhold.manager.app.publisher import settings_of
-from copyhold.manager.cli import controller_settings
+from copyhold.manager.cli.shared import controller_settings
 from copyhold.manager.kube import watch
 from copyhold.policy.settings import DEFAULTS
 from tests.scenario.apply.user import generated

@@ -10,7 +10,8 @@ import pytest
 import yaml
 
 from copyhold.apis.problems import Stale, Unavailable
-from copyhold.manager.cli.apply import applying, deleting
+from copyhold.manager.cli.apply import steps as applying
+from copyhold.manager.cli.delete import steps as deleting
 from copyhold.manager.kube.client import ApiCluster
 from tests.scenario.apply.user import generated, parent_of, permitted
 from tests.scenario.transfer.comparison import content, differences

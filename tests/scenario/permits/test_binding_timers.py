@@ -6,8 +6,8 @@ from copyhold.apis.copyhold.resourcepermit import KIND
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Ref
 from copyhold.apis.problems import Forbidden
+from copyhold.manager.cli.explain.rules.unlock_options import unlocking_options
 from copyhold.policy.kube.conditions import ready_of
-from copyhold.policy.overview.unlocking import unlocking_options
 from tests.support.api import eventually, ref
 from tests.support.controller import Clock
 from tests.support.faults import Faulty, fail

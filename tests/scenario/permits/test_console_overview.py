@@ -6,7 +6,7 @@ from html import unescape
 import pytest
 
 from copyhold.apis.meta import CONFIRM_PRUNE, PAUSE_ROLLOUT, REQUEST_RECONCILE, RESUME_ROLLOUT
-from copyhold.manager.client.web import actions, changes
+from copyhold.manager.cli.console import actions, changes
 from copyhold.policy.ssa.payload import LAST_APPLIED
 from tests.scenario.removal.manifests import CONFIRM, claim, deleted, once, reports
 from tests.support.api import eventually, ref

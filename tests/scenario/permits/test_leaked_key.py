@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from copyhold.manager.cli.permit.main import permit as permit_command
+from copyhold.manager.cli.permit.command import permit as permit_command
 from copyhold.manager.permits.signing.keys import NAME, Keyring
 from copyhold.policy.permits.status.trail import hash_of
 from tests.scenario.permits.tampering import absent, active, as_the_manager, given

@@ -9,7 +9,7 @@ from click.testing import CliRunner
 
 from copyhold.apis.copyhold.resourcepermit import TRANSITION
 from copyhold.apis.problems import Forbidden
-from copyhold.manager.cli.permit.main import permit as permit_command
+from copyhold.manager.cli.permit.command import permit as permit_command
 from copyhold.manager.permits.notifications.notifier import CURSOR
 from copyhold.manager.permits.notifications.receiver import parse_receiver
 from tests.scenario.permits.actions import expire, given, pass_time, target

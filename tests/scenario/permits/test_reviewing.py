@@ -4,7 +4,7 @@ import pytest
 from click.testing import CliRunner
 
 from copyhold.apis.copyhold.resourcepermit import TRANSITION
-from copyhold.manager.cli.permit.main import permit as permit_command
+from copyhold.manager.cli.permit.command import permit as permit_command
 from tests.support.api import ref
 from tests.support.console import path_of, press, signed_in
 
@@ -32,7 +32,7 @@ def test_every_way_to_approve_needs_the_comment(permits, console, run, monkeypat
     assert "requires a comment" in permits.as_(local).merge_patch(permit, annotation).expect(422).message
     assert "--message" in run(local, "approve", permit, "--yes").output
     assert run(local, "approve", permit, "--yes", "--message=by flag").exit_code == 0
-    monkeypatch.setattr("copyhold.manager.cli.common.at_terminal", lambda: True)
+    monkeypatch.setattr("copyhold.manager.cli.shared.terminal.at_terminal", lambda: True)
     assert run(other, "approve", permit, typed="y\nby prompt\n").exit_code == 0
 
     with signed_in(console(permits.bob).address) as bob:

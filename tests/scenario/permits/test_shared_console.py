@@ -57,7 +57,7 @@ def test_a_session_without_an_open_page_keeps_no_watch(permits: Permits, shared:
     bob.get(path)
     eventually(lambda: shared.gateway.open_requests and any("watch=" in target for _, target in shared.gateway.requests))
     with monkeypatch.context() as patch:
-        patch.setattr("copyhold.manager.client.web.viewer.IDLE_SECONDS", 0)
+        patch.setattr("copyhold.manager.cli.console.viewer.IDLE_SECONDS", 0)
         bob.get(path)
     eventually(lambda: shared.gateway.open_requests == 0)
     sent, permit = len(shared.gateway.requests), permits.asked(template)

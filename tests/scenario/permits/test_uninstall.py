@@ -10,7 +10,7 @@ from click.testing import CliRunner
 from copyhold.apis.kind import kinds
 from copyhold.manager.admission.policies import AdmissionPolicy, ResourceRule, Validation
 from copyhold.manager.cli.commands import main
-from copyhold.manager.client.install.retained import SELECTOR
+from copyhold.manager.cli.uninstall.retained import SELECTOR
 from tests.realserver.access import Access
 from tests.support.api import eventually, ref
 from tests.support.controller_rbac import NAMESPACE
@@ -66,7 +66,7 @@ def test_remove_keeps_the_retained_permits_if_it_cannot_save_them(active, monkey
 @pytest.mark.soak
 def test_the_prompt_says_that_permits_are_deleted_with_their_audit_trails(active, monkeypatch: pytest.MonkeyPatch) -> None:
     place, _, permit, _ = active
-    monkeypatch.setattr("copyhold.manager.cli.common.at_terminal", lambda: True)
+    monkeypatch.setattr("copyhold.manager.cli.shared.terminal.at_terminal", lambda: True)
     result = CliRunner().invoke(main, ["uninstall", "--remove", f"--kubeconfig={administrator(place)}"], input="n\n")
     assert (
         result.exit_code,

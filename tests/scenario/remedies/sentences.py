@@ -12,11 +12,12 @@ KUBERNETES = ("manager/apimachinery/", "manager/embedded/", "policy/cel/")
 """These packages repeat the messages of Kubernetes."""
 
 PARENTS = re.compile(
-    r"policy/(account|tenancy|inventory|record_index|apply/|health/|plan/|rbac/|removal/|rollout/|ssa/|upgrade/parents)"
+    r"policy/(account|tenancy|inventory|record_index|offer|health/|plan/|rbac/|removal/|rollout/|ssa/|upgrade/parents)"
     r"|policy/(\w+/plan_hooks|stakater/v1apply|permits/(overrides|revocation/leftovers))"
-    r"|manager/(admission/|controller/|dryrun/|reconcile/|client/(apply/|inspect/(?!explain)|install/release))"
+    r"|manager/(admission/|controller/|dryrun/|reconcile/|client/(planner/|leftovers/unlock))"
     r"|manager/(permits/targets/|hand_over)"
-    r"|manager/cli/(apply/|plan|rbac|release)"
+    r"|manager/cli/(apply|copy|delete|plan|rbac|reconcile|release)/"
+    r"|manager/cli/(explain/(influence|removals|source_map)|permit/offer/(?!command)|render/manifests)"
 )
 """The files of the controller, of admission, and of the commands plan, apply, rbac and release."""
 

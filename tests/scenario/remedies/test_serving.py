@@ -14,7 +14,7 @@ from copyhold.manager.admission import certificates, webhooks
 from copyhold.manager.admission.policies import API_VERSION, MUTATING
 from copyhold.manager.admission.serve import Serving, serving
 from copyhold.manager.app.connect import endpoint
-from copyhold.manager.client.install.installer import temporary_install
+from copyhold.manager.client.installer import temporary_install
 from copyhold.manager.embedded.cluster import Embedded
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.kube.resources import NAMESPACES

@@ -6,8 +6,8 @@ from functools import partial
 import pytest
 
 from copyhold.apis.meta import PARENT_PREFIX, Key
-from copyhold.manager.client.install.release import whoami
-from copyhold.manager.client.install.uninstall import UninstallFailure, keep
+from copyhold.manager.cli.uninstall.steps import UninstallFailure, keep
+from copyhold.manager.client.leftovers.unlock import whoami
 from copyhold.manager.controller.controller import Controller
 from copyhold.manager.controller.gc import release
 from tests.realserver.access import Access

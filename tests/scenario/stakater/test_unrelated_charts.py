@@ -6,8 +6,8 @@ import pytest
 
 from copyhold.apis.intent import Family, Identity
 from copyhold.apis.kind import EVERY
-from copyhold.manager.cli.plan_sources import PlanSources
-from copyhold.manager.client.apply.readers import UserView
+from copyhold.manager.cli.apply.readers import UserView
+from copyhold.manager.cli.plan.sources import PlanSources
 from copyhold.manager.render.helm.archives import Archives, RepositoryUnreachable
 from copyhold.manager.render.helm.binary import Programs
 from copyhold.policy.account import Accounts

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 import yaml
 
-from copyhold.manager.cli.family_options import FAMILIES
+from copyhold.manager.cli.shared.family_options import FAMILIES
 from tests.compatibility.controller import controller, load
 from tests.compatibility.folder import run_permit
 from tests.compatibility.record_data import NAMESPACE, permit, reaches

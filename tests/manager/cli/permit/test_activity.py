@@ -81,7 +81,7 @@ def test_a_log_that_does_not_cover_the_permit_is_reported(minutes: tuple[int, ..
 
 
 def test_unreadable_lines_are_counted(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("copyhold.manager.client.permits.log_entries.LONGEST_ENTRY", 1000)
+    monkeypatch.setattr("copyhold.manager.cli.permit.activity.log_entries.LONGEST_ENTRY", 1000)
     found = report(b"\n\xff{\n" + lines(7, {}, event(user="x"), event(verb="x" * 5000), event()))
     assert (found["log"]["unreadableLines"], len(found["requests"])) == (5, 1)
     assert "the first is line 2 of" in found["warnings"][-1]
@@ -123,8 +123,8 @@ def test_bad_input_is_refused(status: Manifest, words: tuple[str, ...], code: in
 def test_requests_are_not_kept_in_memory() -> None:
     size = Path("log").write_bytes(lines(*(event(auditID=f"{each:04000}", issues=f"JTI={each}") for each in range(1000))))
     setup = f"""
-        from copyhold.manager.client.permits.activity import access_of, collect
-        from copyhold.manager.client.permits.audit_log import AuditLog
+        from copyhold.manager.cli.permit.activity.requests import access_of, collect
+        from copyhold.manager.cli.permit.activity.audit_log import AuditLog
         granted = access_of({exported()!r})
     """
     measured = """

@@ -12,7 +12,7 @@ import yaml
 
 from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Invalid
-from copyhold.manager.client.permits.audit_log import AuditLog
+from copyhold.manager.cli.permit.activity.audit_log import AuditLog
 from copyhold.policy.permits.audit.audit_event import REASON
 from tests.support.peak_memory import peak_bytes
 from tests.support.permit.activity import at, event, exported, lines, listed, report
@@ -119,7 +119,7 @@ SAVED: dict[str, Callable[[str], bytes]] = {
 @pytest.mark.parametrize("form", FORMS)
 def test_each_export_gives_the_requests_of_the_plain_log(form: str, monkeypatch: pytest.MonkeyPatch) -> None:
     expected = report(lines(*EVENTS))["requests"]
-    monkeypatch.setattr("copyhold.manager.client.permits.log_files.CHUNK", 7)
+    monkeypatch.setattr("copyhold.manager.cli.permit.activity.log_files.CHUNK", 7)
     for name, save in SAVED.items():
         found = report(save(FORMS[form](EVENTS)))
         assert (found["requests"], found["log"]["unreadableLines"]) == (expected, 0), name
@@ -160,7 +160,7 @@ def test_an_entry_that_is_no_event_is_counted(entry: bytes) -> None:
 @pytest.mark.parametrize("form", ["aws-json", "firehose", "azure-diagnostics", "azure-csv"])
 def test_a_large_export_is_not_kept_in_memory(form: str) -> None:
     size = Path("log").write_bytes(FORMS[form]([event(auditID="x" * 8000)] * 500).encode())
-    setup = "from copyhold.manager.client.permits.audit_log import AuditLog"
+    setup = "from copyhold.manager.cli.permit.activity.audit_log import AuditLog"
     assert peak_bytes(setup, "assert sum(1 for _ in AuditLog(['log']).read()) == 500") < size / 4
 
 
@@ -226,7 +226,7 @@ def test_a_gke_entry_is_linked_by_the_group_that_rbac_names(group: str, count: i
 
 @pytest.mark.parametrize("write", [compact, pretty])
 def test_a_long_batch_may_have_other_keys_first(write: Callable[[object], str], monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("copyhold.manager.client.permits.log_entries.LONGEST_ENTRY", 5000)
+    monkeypatch.setattr("copyhold.manager.cli.permit.activity.log_entries.LONGEST_ENTRY", 5000)
     results = [[{"field": "@message", "value": compact(each)}] for each in EVENTS * 100]
     batch = {"queryLanguage": "CWLI", "statistics": {"recordsMatched": 300.0}, "results": results, "status": "Complete"}
     Path("log").write_text(write(batch), "utf-8")

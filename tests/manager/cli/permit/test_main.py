@@ -15,7 +15,7 @@ from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Forbidden
 from copyhold.manager.cli.permit import request
-from copyhold.manager.cli.permit.main import permit as group
+from copyhold.manager.cli.permit.command import permit as group
 from copyhold.policy.permits.status.transition import Transition
 from tests.manager.cli.permit.fake_cluster import (
     ALICE,

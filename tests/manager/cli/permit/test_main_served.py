@@ -139,7 +139,7 @@ def test_server_generates_the_permit_name_from_the_template_name(api: Api, names
 @pytest.mark.e2e
 def test_kubectl_finds_the_plugin(server: Access, kubectl: Path, namespace: str, crds: tuple[Kind, ...], tmp_path: Path) -> None:
     plugin = tmp_path / "kubectl-permit"
-    plugin.write_text(f"#!{sys.executable}\nfrom copyhold.manager.cli.permit.main import kubectl\nkubectl()\n")
+    plugin.write_text(f"#!{sys.executable}\nfrom copyhold.manager.cli.permit.command import kubectl\nkubectl()\n")
     plugin.chmod(0o755)
     kubeconfig = str(server.kubeconfig(tmp_path / "kubeconfig", namespace=namespace))
     environment = {"PATH": str(tmp_path), "KUBECONFIG": kubeconfig, "PYTHONPATH": str(SOURCES)}

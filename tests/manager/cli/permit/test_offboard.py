@@ -10,8 +10,8 @@ import pytest
 from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Forbidden, Unavailable
-from copyhold.manager.cli import common
 from copyhold.manager.cli.permit import offboard
+from copyhold.manager.cli.shared import terminal
 from copyhold.policy.permits.status.conditions import with_ready
 from copyhold.policy.permits.status.transition import Transition
 from tests.manager.cli.permit.fake_cluster import (
@@ -53,7 +53,7 @@ def remaining(cluster: FakeCluster) -> list[str]:
 @pytest.fixture
 def answering(monkeypatch: pytest.MonkeyPatch) -> Callable[[Callable[[], bool]], None]:
     """Let a function answer at the terminal."""
-    monkeypatch.setattr(common, "at_terminal", lambda: True)
+    monkeypatch.setattr(terminal, "at_terminal", lambda: True)
     return lambda answer: monkeypatch.setattr(click, "confirm", lambda *_, **__: answer())
 
 

@@ -8,7 +8,7 @@ from click.testing import CliRunner
 from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Forbidden
 from copyhold.manager.cli.permit import options
-from copyhold.manager.cli.permit.main import permit as plugin
+from copyhold.manager.cli.permit.command import permit as plugin
 from copyhold.manager.client.permits import overlap
 from tests.manager.cli.permit.fake_cluster import NOW, PLACE, FakeCluster, Open, active, call, permit, requested, template
 from tests.support.permit.self_service import named

@@ -9,8 +9,8 @@ import pytest
 from click.testing import CliRunner
 
 from copyhold.manager.api import connect
-from copyhold.manager.cli import common
 from copyhold.manager.cli.commands import main
+from copyhold.manager.cli.shared import connection
 from copyhold.manager.kube.config import load
 from copyhold.manager.telemetry.log import configure
 from tests.manager.kube.auth.setting import CANARY, Ask, Setting
@@ -69,6 +69,6 @@ async def test_the_user_agent_has_the_version(setting: Setting, copyhold: Ask) -
 async def test_the_default_field_manager_has_no_version(server: Access, namespace: str, tmp_path: Path) -> None:
     """Otherwise each release would be another field manager."""
     manifest = ref("v1", "ConfigMap", "settings") | {"data": {"a": "1"}}
-    async with common.connect(str(server.kubeconfig(tmp_path / "config")), None) as cluster:
+    async with connection.connect(str(server.kubeconfig(tmp_path / "config")), None) as cluster:
         created = await cluster.create(await cluster.resource("v1", "ConfigMap"), namespace, manifest)
     assert [entry["manager"] for entry in created["metadata"]["managedFields"]] == ["copyhold"]

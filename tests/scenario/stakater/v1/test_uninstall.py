@@ -4,9 +4,9 @@ import asyncio
 
 import pytest
 
-from copyhold.manager.client.install import uninstall
-from copyhold.manager.client.install.release import whoami
-from copyhold.manager.client.install.uninstall import UninstallFailure
+from copyhold.manager.cli.uninstall import steps as uninstall
+from copyhold.manager.cli.uninstall.steps import UninstallFailure
+from copyhold.manager.client.leftovers.unlock import whoami
 from tests.realserver.access import Access
 from tests.support.api import Manifest, ref
 from tests.support.ownership import holders, marks

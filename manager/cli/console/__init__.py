@@ -1,0 +1,1 @@
+"""`copyhold console`: pages for permits and resources, served with the credentials of the user."""

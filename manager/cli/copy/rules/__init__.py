@@ -1,0 +1,1 @@
+"""The decisions of `copyhold copy`. Like `policy`, they do no I/O."""

@@ -1,0 +1,1 @@
+"""The decisions of `copyhold permit offer`. Like `policy`, they do no I/O."""

@@ -1,0 +1,1 @@
+"""`copyhold plan`. It runs `client.planner`, which the console and the library use too."""

@@ -1,0 +1,1 @@
+"""What all commands use: options, the connection, the terminal, and exit codes."""

@@ -1,0 +1,1 @@
+"""The decisions of `copyhold status`. Like `policy`, they do no I/O."""

@@ -1,0 +1,1 @@
+"""`copyhold uninstall`."""

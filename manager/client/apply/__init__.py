@@ -1,1 +1,0 @@
-"""Applies and deletes parents together with their generated roles, with the permissions of the user."""

@@ -1,1 +1,0 @@
-"""The read-only analysis behind `copyhold plan` and `copyhold explain`."""

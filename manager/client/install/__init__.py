@@ -1,1 +1,0 @@
-"""Installs Copyhold's CRDs and admission policies, uninstalls them, and unlocks orphaned objects."""

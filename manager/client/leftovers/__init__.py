@@ -1,0 +1,1 @@
+"""Finds and unlocks the objects that deleted parents have left, for `release`, `uninstall`, `status` and `confirm`."""
