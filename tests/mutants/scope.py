@@ -110,7 +110,7 @@ SCOPE = {
     "policy.permits.exceptions.permit": "*",
     "policy.permits.exceptions.parent": "*",
     "policy.permits.exceptions.end": "*",
-    "manager.permits.controller.reconciler": "_Reconcile._expire _Reconcile._revoke*",
+    "manager.permits.controller.steps.end": "expire revoke_* _revoke_targets",
     "manager.permits.controller.revoke": "*",
     "policy.permits.end.substitutes": "*",
     "manager.permits.controller.leftovers": "*",

@@ -10,8 +10,8 @@ import structlog
 
 from copyhold.apis.kind import Parent
 from copyhold.apis.problems import Problem
-from copyhold.manager.permits.controller.reconciler import requested_change
 from copyhold.manager.permits.controller.revoke import revoke
+from copyhold.manager.permits.controller.verification import requested_change
 from copyhold.manager.permits.signing.keys import Keyring
 from copyhold.manager.reconcile.context import Observer, ReconcileContext
 from copyhold.manager.reconcile.state.inventory import Inventory

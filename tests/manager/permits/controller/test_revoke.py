@@ -8,7 +8,7 @@ import pytest
 from copyhold.apis.meta import RBAC
 from copyhold.apis.problems import Forbidden, Gone, Stale, Unavailable
 from copyhold.apis.reasons import Reason
-from copyhold.manager.permits.controller import reconciler
+from copyhold.manager.permits.controller import reconciler, verification
 from copyhold.manager.permits.controller.revoke import RECHECK_DELAY, describe_remaining, empty, revoke
 from copyhold.manager.reconcile.state.parent_state import WHOLE
 from copyhold.policy.kube.conditions import ready_of
@@ -74,7 +74,7 @@ async def test_a_parents_service_account_only_releases_its_own_target(scene, tem
 
 
 async def test_a_permit_that_fails_verification_is_revoked_before_its_end(scene, monkeypatch):
-    monkeypatch.setattr(reconciler, "verification_errors", AsyncMock(return_value="a signature is invalid"))
+    monkeypatch.setattr(verification, "verification_errors", AsyncMock(return_value="a signature is invalid"))
     scene.add_target(BINDING, permit(ME))
     state = await scene.state(permit(ME, LATER), RECORD)
     await reconciler.reconcile(scene.ctx, state, Mock(notifier=None))
