@@ -18,7 +18,7 @@ from copyhold.manager.controller.triggers import Triggers
 from copyhold.manager.election.elector import Elector
 from copyhold.manager.kube.interfaces import Cluster, Resource
 from copyhold.manager.reconcile.context import Observer
-from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.plan.proposal import Proposal
 from copyhold.manager.reconcile.read.creation import check_creation
 from copyhold.manager.reconcile.read.plan_context import Dependencies, InstanceSource, PlanContext
 from copyhold.manager.reconcile.read.sources import Source

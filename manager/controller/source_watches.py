@@ -112,7 +112,9 @@ class SourceWatches:
     def _start(self, query: Source) -> _Watch:
         def handle(event: Event) -> None:
             change = watch.matches.note(event, monotonic())
-            for source in watch.matches.affected(change) if watch.listed else ():
+            if not watch.listed:
+                return
+            for source in watch.matches.affected(change):
                 self._triggers.source(source, change.namespace, change.name)
 
         def seen() -> None:

@@ -121,8 +121,10 @@ class Triggers:
 
     def _queue_overridden(self, keys: Iterable[Key]) -> None:
         """Queue the parents that have yielded fields of these objects."""
-        for live, key in ((self.index.live(key), key) for key in keys):
-            for hold in live.holdings if live else ():
+        for key in keys:
+            if (live := self.index.live(key)) is None:
+                continue
+            for hold in live.holdings:
                 state = self.states.get(hold.parent)
                 record = state.records.get(key) if state is not None else None
                 if record is not None and record.reason == Reason.OVERRIDDEN:

@@ -8,7 +8,7 @@ from copyhold.apis.intent import Group
 from copyhold.apis.meta import Key
 from copyhold.apis.reasons import Reason
 from copyhold.manager.reconcile.context import ReconcileContext, Result
-from copyhold.manager.reconcile.plan.planner import propose_nothing
+from copyhold.manager.reconcile.plan.without_rendering import propose_nothing
 from copyhold.manager.reconcile.prune.evidence import gather, pass_gates
 from copyhold.manager.reconcile.read.plan_context import PlanContext, PlanRequest
 from copyhold.manager.reconcile.state.parent_state import ParentState

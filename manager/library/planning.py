@@ -16,7 +16,9 @@ from copyhold.manager.library.cluster import DATA_KEPT, OwnerCluster
 from copyhold.manager.library.expiry import note_ends, without_kept_data
 from copyhold.manager.library.loading import NOT_INSTALLED, is_large, load
 from copyhold.manager.library.protection import is_installed
-from copyhold.manager.reconcile.plan.planner import check_templates, propose, propose_nothing
+from copyhold.manager.reconcile.plan.checks import check_templates
+from copyhold.manager.reconcile.plan.planner import propose
+from copyhold.manager.reconcile.plan.without_rendering import propose_nothing
 from copyhold.manager.reconcile.read.actors import actor_for
 from copyhold.manager.reconcile.read.live import resource_for
 from copyhold.manager.reconcile.read.plan_context import PlanContext, PlanRequest

@@ -20,7 +20,7 @@ from copyhold.manager.common.pacing import gathered
 from copyhold.manager.kube.interfaces import Actor, Cluster
 from copyhold.manager.kube.retries import retry_on
 from copyhold.manager.permits.controller.revoke import empty
-from copyhold.manager.reconcile.plan.planner import propose_nothing
+from copyhold.manager.reconcile.plan.without_rendering import propose_nothing
 from copyhold.manager.reconcile.read.plan_context import PlanContext, PlanRequest
 from copyhold.manager.reconcile.state.outcome import Outcome
 from copyhold.manager.reconcile.write.executor import execute_one

@@ -8,7 +8,7 @@ from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Invalid, Problem
 from copyhold.apis.values import value_class
-from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.plan.proposal import Proposal
 from copyhold.manager.reconcile.read.plan_context import Dependencies, PlanContext
 from copyhold.manager.reconcile.read.sources import Source
 from copyhold.manager.reconcile.state.outcome import Outcome

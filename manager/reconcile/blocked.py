@@ -6,7 +6,8 @@ from functools import partial
 from copyhold.apis.problems import Problem
 from copyhold.apis.reasons import Reason
 from copyhold.manager.reconcile.context import Result
-from copyhold.manager.reconcile.plan.planner import Proposal, propose_outside
+from copyhold.manager.reconcile.plan.proposal import Proposal
+from copyhold.manager.reconcile.plan.without_rendering import propose_outside
 from copyhold.manager.reconcile.prune.forecast import forecast_bindings
 from copyhold.manager.reconcile.prune.waits import poll_removals
 from copyhold.manager.reconcile.prune.withdrawn_access import DepartedTargets, blocked_access, end_withdrawn_access

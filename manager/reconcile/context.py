@@ -12,7 +12,7 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.values import value_class
 from copyhold.manager.common.turns import Usage
 from copyhold.manager.kube.interfaces import Cluster, Resource
-from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.plan.proposal import Proposal
 from copyhold.manager.reconcile.read.impersonation import Impersonation
 from copyhold.manager.reconcile.read.plan_context import Dependencies, PlanContext
 from copyhold.manager.reconcile.read.sources import Source

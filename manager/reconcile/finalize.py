@@ -15,7 +15,7 @@ from copyhold.manager.common.logs import logger
 from copyhold.manager.kube.resources import SERVICE_ACCOUNTS
 from copyhold.manager.reconcile.context import ReconcileContext, Result
 from copyhold.manager.reconcile.hooks import Hooks, Prune
-from copyhold.manager.reconcile.plan.planner import propose_nothing
+from copyhold.manager.reconcile.plan.without_rendering import propose_nothing
 from copyhold.manager.reconcile.prune.step import record_choices
 from copyhold.manager.reconcile.prune.waits import poll_removals
 from copyhold.manager.reconcile.read.plan_context import PlanRequest

@@ -4,7 +4,7 @@ from copyhold.apis.problems import Problem
 from copyhold.manager.reconcile.context import ReconcileContext
 from copyhold.manager.reconcile.early_revocation import revoking_if_slow
 from copyhold.manager.reconcile.interruption import Interruption
-from copyhold.manager.reconcile.plan.planner import check_parent
+from copyhold.manager.reconcile.plan.checks import check_parent
 from copyhold.manager.reconcile.rollout.waves import Waves
 from copyhold.manager.reconcile.state.inventory import without_inventory
 from copyhold.manager.reconcile.state.parent_state import ParentState

@@ -3,7 +3,7 @@
 from copyhold.apis.intent import Family, Intent
 from copyhold.apis.problems import Blocked, Problem
 from copyhold.apis.reasons import Reason
-from copyhold.manager.reconcile.plan.planner import check_parent, check_templates
+from copyhold.manager.reconcile.plan.checks import check_parent, check_templates
 from copyhold.manager.reconcile.run import Run
 from copyhold.policy.account import Accounts, account, impersonation_denial
 

@@ -13,7 +13,9 @@ from copyhold.apis.values import value_class
 from copyhold.manager.reconcile.context import ReconcileContext, Result
 from copyhold.manager.reconcile.interruption import Stopped
 from copyhold.manager.reconcile.loop import Loop
-from copyhold.manager.reconcile.plan.planner import Proposal, owner_of, plan_units
+from copyhold.manager.reconcile.plan.decisions import owner_of
+from copyhold.manager.reconcile.plan.planner import plan_units
+from copyhold.manager.reconcile.plan.proposal import Proposal
 from copyhold.manager.reconcile.prune.step import prune
 from copyhold.manager.reconcile.prune.unfinished_bindings import (
     UnfinishedBindings,

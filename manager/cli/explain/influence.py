@@ -18,7 +18,7 @@ from copyhold.apis.record import Record
 from copyhold.apis.values import value_class
 from copyhold.manager.dryrun.preview import changes
 from copyhold.manager.kube.interfaces import Actor
-from copyhold.manager.reconcile.plan.planner import owner_of
+from copyhold.manager.reconcile.plan.decisions import owner_of
 from copyhold.manager.reconcile.read.plan_context import PlanContext, PlanRequest
 from copyhold.manager.reconcile.read.sources import Inputs
 from copyhold.manager.reconcile.render.desired import Rendering, render

@@ -12,7 +12,8 @@ from copyhold.manager.client.planner.plan_report import CONFIRMATION, PlannedTar
 from copyhold.manager.client.planner.prediction import Prediction
 from copyhold.manager.client.planner.waits import while_cordoned
 from copyhold.manager.dryrun.preview import Preview
-from copyhold.manager.reconcile.plan.planner import budgeted, propose_nothing
+from copyhold.manager.reconcile.plan.proposal import budgeted
+from copyhold.manager.reconcile.plan.without_rendering import propose_nothing
 from copyhold.manager.reconcile.state.parent_state import pruned_of
 from copyhold.policy.kube.timestamps import format_time
 from copyhold.policy.plan.decision import Decision, Verb

@@ -8,7 +8,8 @@ from copyhold.apis.reasons import Reason
 from copyhold.manager.client.planner.plan_report import PlannedTarget
 from copyhold.manager.client.planner.prediction import Prediction
 from copyhold.manager.kube.interfaces import ClusterReader
-from copyhold.manager.reconcile.plan.planner import Proposal, propose_outside
+from copyhold.manager.reconcile.plan.proposal import Proposal
+from copyhold.manager.reconcile.plan.without_rendering import propose_outside
 from copyhold.manager.reconcile.prune.subjects import judge_access
 from copyhold.manager.reconcile.read.bindings import read_binding, read_subjects
 from copyhold.manager.reconcile.read.plan_context import PlanRequest

@@ -23,16 +23,11 @@ from copyhold.manager.client.planner.unknown_fields import unknown_fields, unkno
 from copyhold.manager.client.planner.waits import waiting, while_cordoned
 from copyhold.manager.client.planner.withheld_changes import with_withheld_changes
 from copyhold.manager.controller.cache import Cache
-from copyhold.manager.reconcile.plan.planner import (
-    Proposal,
-    budgeted,
-    check_parent,
-    check_templates,
-    plan_units,
-    propose_nothing,
-    propose_outside,
-)
+from copyhold.manager.reconcile.plan.checks import check_parent, check_templates
+from copyhold.manager.reconcile.plan.planner import plan_units
+from copyhold.manager.reconcile.plan.proposal import Proposal, budgeted
 from copyhold.manager.reconcile.plan.survey import Survey
+from copyhold.manager.reconcile.plan.without_rendering import propose_nothing, propose_outside
 from copyhold.manager.reconcile.read.plan_context import PlanContext, PlanRequest
 from copyhold.manager.reconcile.read.sources import Reads, Source
 from copyhold.manager.reconcile.state.parent_state import pruned_of

@@ -8,7 +8,7 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED
 from copyhold.manager.client.planner.plan_report import PlannedTarget, PlannedWave, PlanReport, Wait
 from copyhold.manager.client.planner.waits import waiting
-from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.plan.proposal import Proposal
 from copyhold.manager.reconcile.plan.survey import Survey
 from copyhold.policy.plan.changes import with_record
 from copyhold.policy.record_index import RecordIndex

@@ -14,7 +14,7 @@ from copyhold.manager.client.planner.plan_report import PlannedTarget
 from copyhold.manager.client.planner.waits import WAITS, PastWaits, waiting
 from copyhold.manager.common.pacing import gathered
 from copyhold.manager.reconcile.plan.orphan_groups import match_orphans
-from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.plan.proposal import Proposal
 from copyhold.manager.reconcile.prune.evidence import gather, pass_gates
 from copyhold.manager.reconcile.read.plan_context import PlanContext
 from copyhold.policy.kube.contents import is_binding

@@ -16,7 +16,7 @@ from copyhold.manager.client.planner.prediction import Prediction
 from copyhold.manager.client.planner.waits import waiting
 from copyhold.manager.dryrun.preview import APPLIES, DryRun, Preview, preview_of
 from copyhold.manager.dryrun.user_reads import Unreadable
-from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.plan.proposal import Proposal
 from copyhold.manager.reconcile.read.actors import actor_for
 from copyhold.manager.reconcile.read.live import read_metadata, resource_for
 from copyhold.manager.reconcile.write.recreation import check_contents

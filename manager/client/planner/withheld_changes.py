@@ -9,7 +9,7 @@ from copyhold.manager.client.planner.prediction import Look
 from copyhold.manager.client.planner.waits import WAITS, waiting
 from copyhold.manager.common.pacing import gathered
 from copyhold.manager.dryrun.preview import changes
-from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.plan.proposal import Proposal
 from copyhold.policy.plan.decide import decide
 from copyhold.policy.plan.decision import Decision, Owner, Verb
 

@@ -22,8 +22,8 @@ from copyhold.apis.record import Record
 from copyhold.manager.kube.interfaces import Cluster
 from copyhold.manager.permits.controller.binding_timers import delete_timers
 from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.plan.decisions import owner_of
 from copyhold.manager.reconcile.plan.observe import observe_records
-from copyhold.manager.reconcile.plan.planner import owner_of
 from copyhold.manager.reconcile.prune.all_targets import prune_all
 from copyhold.manager.reconcile.read.actors import actor_for, proof_for
 from copyhold.manager.reconcile.read.live import read_metadata, resource_of

@@ -31,7 +31,8 @@ from copyhold.manager.kube.resources import NAMESPACES
 from copyhold.manager.permits.snapshot.compare import with_returning_fields
 from copyhold.manager.permits.snapshot.kinds import kinds_of
 from copyhold.manager.permits.snapshot.layout import with_targets
-from copyhold.manager.reconcile.plan.planner import Proposal, propose
+from copyhold.manager.reconcile.plan.planner import propose
+from copyhold.manager.reconcile.plan.proposal import Proposal
 from copyhold.manager.reconcile.read.plan_context import PlanContext, PlanRequest
 from copyhold.policy.kube.velero import EXCLUDE_LABEL
 from copyhold.policy.permits.activation.booking import after_their_end, awaits_revocation, ending_before, is_freed

@@ -1,4 +1,4 @@
-"""Plugs into the stage "observe": detects that a permit shares a target with another permit, or leaves it to the platform."""
+"""Detects that a permit shares a target with another permit, or leaves it to the platform."""
 
 from dataclasses import replace
 from datetime import datetime

@@ -65,11 +65,15 @@ async def _read_owners(
         except Problem as problem:
             unread[record.key] = problem
 
-    while missing := [records[key] for key in keys if key in records and key not in owners]:
-        for resource in set(map(resource_of, missing)) if len(missing) > FEW_TARGETS else ():
+    async def list_kinds_of(targets: list[Record]) -> None:
+        for resource in set(map(resource_of, targets)):
             with suppress(Problem):  # they are read by name then
                 async for item in listed(reader, resource, "", f"{PARENT_PREFIX}{owner.parent}", actor, metadata=True):
                     owners[Ref.of(item).key] = owners_of(item, records)
+
+    while missing := [records[key] for key in keys if key in records and key not in owners]:
+        if len(missing) > FEW_TARGETS:  # one list is cheaper than many gets
+            await list_kinds_of(missing)
         await gathered(read(record) for record in missing if record.key not in owners)
         keys = set[Key]().union(*owners.values())
     return owners, unread

@@ -1,4 +1,4 @@
-"""The stage "observe": finds the live object of each rendered or recorded target, and evaluates its condition."""
+"""Finds the live object of each rendered or recorded target, and evaluates its condition."""
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
@@ -110,7 +110,7 @@ async def _desired_items(
 ) -> list[Item]:
     """One item for each desired target. Conditions are evaluated in one batch, on objects read as the ServiceAccount."""
     conditional = [target for target in desired if target.policy.condition]
-    found = await gathered(_body(live_reader, target) for target in conditional)
+    found = await gathered(_read_for_condition(live_reader, target) for target in conditional)
     bodies = dict(zip((target.key for target in conditional), found, strict=True))
     conditions = await _evaluate_conditions(plan_ctx, conditional, bodies, request.now)
     already_read = {key: observe(body) if isinstance(body, dict) else None async for key, body in paced(bodies.items())}
@@ -120,16 +120,15 @@ async def _desired_items(
     from_index: dict[Key, Item] = {}
     to_read: list[Desired] = []
     async for target in paced(desired):
-        item = (
-            None if (key := target.key) in already_read else _cached_item(live_reader, manager, target, records.get(key), request)
-        )
+        key = target.key
+        item = None if key in already_read else _cached_item(live_reader, manager, target, records.get(key), request)
         if item is None:
             to_read.append(target)
         else:
             from_index[key] = item
 
     read = await gathered(
-        _item(
+        _desired_item(
             plan_ctx,
             live_reader,
             parent,
@@ -179,7 +178,7 @@ def _cached_item(
     return Item(key, target, live, record, namespace_terminating=live_reader.namespace_is_terminating(key))
 
 
-async def _body(live_reader: LiveReader, target: Desired) -> Manifest | Problem | None:
+async def _read_for_condition(live_reader: LiveReader, target: Desired) -> Manifest | Problem | None:
     try:
         return await live_reader.body(resource_of(target), target.key)
     except Problem as problem:
@@ -189,7 +188,7 @@ async def _body(live_reader: LiveReader, target: Desired) -> Manifest | Problem 
         )
 
 
-async def _item(
+async def _desired_item(
     plan_ctx: PlanContext,
     live_reader: LiveReader,
     parent: Parent,
@@ -199,6 +198,7 @@ async def _item(
     already_read: Mapping[Key, Live | None],
     request: PlanRequest,
 ) -> Item:
+    """The item of a desired target, with all evidence that the decision table needs."""
     live = already_read.get(target.key)
     try:
         if target.key not in already_read:
@@ -206,18 +206,26 @@ async def _item(
     except Problem as problem:
         condition = await live_reader.explain(problem)
     live = live and hooks_of_kind(parent.kind).without_unproven(live, target.key, record, parent)
+
+    # The other parents of the object: their rank, and what their inventories prove.
     peers = tuple(map(Peer, live_reader.other_parents(live, parent.manager)))
     is_terminating = live_reader.namespace_is_terminating(target.key)
     item = Item(target.key, target, live, record, condition, peers=peers, namespace_terminating=is_terminating)
     item = ranked(item, parent, live_reader.actor.identity, plan_ctx.parent_of, plan_ctx.tenancy)
     item = with_overrides(item, parent, plan_ctx.parent_of, request.now)
     item = await read_hooks_of(parent).with_succession(plan_ctx, parent, item, request.now)
-    item = await with_creators(plan_ctx, parent, await with_eviction(plan_ctx, parent, item))
+    item = await with_eviction(plan_ctx, parent, item)
+    item = await with_creators(plan_ctx, parent, item)
+
+    # An orphan, or data that was left behind, is managed again only if no user has edited it.
     if may_be_returning(item) and (orphans := orphans_of(parent)):
-        return await _compared(live_reader, item, target, partial(with_return, orphans=orphans))
+        return await _with_comparison(live_reader, item, target, partial(with_return, orphans=orphans))
     if must_be_unedited(item):
-        item = await _compared(live_reader, item, target, with_edits)
-    if not item.managed_by or live is None or live.held_by(parent.manager) is not None:
+        item = await _with_comparison(live_reader, item, target, with_edits)
+
+    # An object that only other parents manage can be joined if one of them has created it.
+    is_new_to_parent = live is not None and live.held_by(parent.manager) is None
+    if not item.managed_by or not is_new_to_parent:
         return item
     if target.is_own_item:  # if the parent counted as the creator of its `forEach` object, its query would exclude that object
         return item
@@ -226,7 +234,9 @@ async def _item(
     return item if creator is None else item.with_proof(Proof.JOINABLE, creator)
 
 
-async def _compared(live_reader: LiveReader, item: Item, target: Desired, compare: Callable[[Item, Manifest], Item]) -> Item:
+async def _with_comparison(
+    live_reader: LiveReader, item: Item, target: Desired, compare: Callable[[Item, Manifest], Item]
+) -> Item:
     """Compare the whole object with a digest. The write is then pinned to the version that was compared."""
     try:
         found = await live_reader.body(resource_of(target), target.key)

@@ -1,7 +1,7 @@
 """Renders other parents to find out whether they want a target. Their inventories may lag, or be on another replica."""
 
 import asyncio
-from collections.abc import Mapping, Set
+from collections.abc import Iterator, Mapping, Set
 from dataclasses import replace
 from datetime import datetime
 from itertools import chain, compress
@@ -81,7 +81,9 @@ class Peers:
             other = self._plan_ctx.parent_of(uid)
             if other is not None and other.deleting:
                 continue
-            found = (await self._sample(other, keys, are_managed=True))[0] if other and other.traits.has_groups else None
+            found = None
+            if other is not None and other.traits.has_groups:
+                found, _ = await self._sample(other, keys, are_managed=True)
             for key in keys:
                 if found is None or key in found.unknown:
                     result[key] = Subjects()
@@ -95,8 +97,9 @@ class Peers:
     async def claims(self, plan: Plan) -> dict[Key, list[Claim]]:
         """The claims on the objects that a plan would delete or release. Raises the problems of reading."""
         removals = {removal.key: removal for removal in plan.removals if removal.verb in (Verb.REMOVE, Verb.RELEASE)}
-        shared = [removal for removal in plan.removals if removal.reason == Reason.HELD_BY_ANOTHER]
 
+        # A shared object is left to its other parents only if one of them could create it. Otherwise it counts as deleted.
+        shared = [removal for removal in plan.removals if removal.reason == Reason.HELD_BY_ANOTHER]
         claims = {}
         unpermitted = await gathered(self._unpermitted_claims(plan.owner, removal) for removal in shared)
         for removal, unable in zip(shared, unpermitted, strict=True):
@@ -106,6 +109,7 @@ class Peers:
         if not removals:
             return claims
 
+        # Ask each parent that may have targets in these namespaces.
         namespaces = {key.namespace for key in removals}
         if not plan.owner.traits.has_groups and self._parent.namespace:
             tenancy = self._plan_ctx.tenancy  # the other instances of its team can render objects elsewhere too
@@ -164,33 +168,16 @@ class Peers:
         return found
 
     async def _claims_of(self, other: Parent, owner: Owner, removals: Mapping[Key, Decision]) -> dict[Key, Claim]:
+        """The claims of one other parent on these removals."""
         found, named = await self._sample(other, removals.keys())
         related = other.kind.sharing_group == self._parent.kind.sharing_group or other.traits.has_groups
         title = self._title_of(other)
         false_conditions = await self._false_conditions(found)
 
-        keys = []
-        for key, desired in found.desired.items():
-            if desired.lineage.via in removals and not has_data(removals[key].item.record):
-                continue  # the other parent copies it from a target that is removed too
-            has_joined = (
-                related
-                and not desired.policy.condition
-                and any(hold.parent == other.uid for hold in removals[key].item.managed_by)
-            )
-            if desired.policy.condition not in false_conditions and (
-                has_joined or _can_join(desired, removals[key], related=related)
-            ):
-                keys.append(key)
-        for key, problem in found.unknown.items():
-            if key in found.of_items and not has_data(removals[key].item.record):
-                continue  # one odd item of the other parent must not keep all targets of that kind
-            if other.traits.has_groups:
-                may_want = (related and key in named) or isinstance(problem, Unavailable)
-            else:  # a chart can render anything, but an instance that fails must not delay every removal
-                may_want = key in named or has_data(removals[key].item.record)
-            if may_want:
-                keys.append(key)
+        keys = [
+            *_rendered_and_wanted(found, other, removals, false_conditions, related=related),
+            *_possibly_wanted(found, other, removals, named, related=related),
+        ]
         needed = await gathered(self._needs_target(other, owner, removals[key], found.desired.get(key)) for key in keys)
         keys = list(compress(keys, needed))
         if keys:
@@ -325,6 +312,37 @@ def _ready(parent: Parent) -> str:
     """The status of the Ready condition for the current generation."""
     ready = ready_of(parent.status)
     return str(ready["status"]) if ready.get("observedGeneration") == parent.generation else "Unknown"
+
+
+def _rendered_and_wanted(
+    found: Sample, other: Parent, removals: Mapping[Key, Decision], false_conditions: Set[str], *, related: bool
+) -> Iterator[Key]:
+    """The removed targets that another parent renders, and would manage."""
+    for key, desired in found.desired.items():
+        item = removals[key].item
+        if desired.lineage.via in removals and not has_data(item.record):
+            continue  # the other parent copies it from a target that is removed too
+        if desired.policy.condition in false_conditions:
+            continue
+        has_joined = related and not desired.policy.condition and any(hold.parent == other.uid for hold in item.managed_by)
+        if has_joined or _can_join(desired, removals[key], related=related):
+            yield key
+
+
+def _possibly_wanted(
+    found: Sample, other: Parent, removals: Mapping[Key, Decision], named: Set[Key], *, related: bool
+) -> Iterator[Key]:
+    """The removed targets that another parent may want, although it fails to render. Its spec names those in `named`."""
+    for key, problem in found.unknown.items():
+        risks_data = has_data(removals[key].item.record)
+        if key in found.of_items and not risks_data:
+            continue  # one odd item of the other parent must not keep all targets of that kind
+        if other.traits.has_groups:
+            may_want = (related and key in named) or isinstance(problem, Unavailable)
+        else:  # a chart can render anything, but an instance that fails must not delay every removal
+            may_want = key in named or risks_data
+        if may_want:
+            yield key
 
 
 def _may_take_over(other: Parent, *, risks_data: bool) -> bool:

@@ -1,4 +1,4 @@
-"""Plugs into the stage "observe": detects that a target is handed over from one parent to another."""
+"""Adds to an item what the inventories of its other parents prove: a handover, an eviction, or who has created it."""
 
 from collections.abc import Iterable
 
@@ -37,7 +37,9 @@ async def transferring(plan_ctx: PlanContext, next_owner: Parent, key: Key, hold
 
 async def with_eviction(plan_ctx: PlanContext, parent: Parent, item: Item) -> Item:
     """Note whether the platform has taken a target over. A user can forge its metadata, so that parent's record must agree."""
-    for hold in item.protected_by if may_be_evicted(item, parent) else ():
+    if not may_be_evicted(item, parent):
+        return item
+    for hold in item.protected_by:
         other = plan_ctx.parent_of(hold.parent)
         if other is not None and not other.is_local and await plan_ctx.created_by(hold.parent, item.key):
             return item.with_proof(Proof.EVICTED, hold)

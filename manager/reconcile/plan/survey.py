@@ -10,7 +10,7 @@ from copyhold.apis.meta import GROUP, Key
 from copyhold.apis.parts import is_part, is_several, is_shared_with_spec, is_single
 from copyhold.apis.problems import Problem
 from copyhold.apis.record import Record
-from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.plan.proposal import Proposal
 from copyhold.manager.reconcile.read.plan_context import UnitProblem
 from copyhold.manager.reconcile.read.sources import Reads, Source, SourceReader
 from copyhold.manager.render.documents import visible
@@ -81,8 +81,9 @@ class Survey(Findings):
         if any(self._pinned.setdefault(source, digest) != digest for source, digest in found.items()):
             return False
 
-        for source, readers in proposal.readers.items() if self._item_groups else ():
-            self._note_item_readers(source, (reader for reader in readers if reader.for_item))
+        if self._item_groups:
+            for source, readers in proposal.readers.items():
+                self._note_item_readers(source, (reader for reader in readers if reader.for_item))
         return not self._item_sources.have_changed
 
     def _note_item_readers(self, source: Source, readers: Iterable[SourceReader]) -> None:
@@ -165,9 +166,13 @@ class Survey(Findings):
         plan = proposal.plan
         if self._ignored:
             plan = plan.having(
-                each for each in plan.decisions if each.item.known or not self._ignores(each.source.part, each.key)
+                decision
+                for decision in plan.decisions
+                if decision.item.known or not self._ignores(decision.source.part, decision.key)
             )
-        recorded = {record.part for each in plan.decisions if (record := each.item.record)} if proposal.problems else ()
+        if not proposal.problems:
+            return SurveyedBatch(plan, served, [])
+        recorded = {record.part for decision in plan.decisions if (record := decision.item.record)}
         problems = (problem for problem in proposal.problems if self.can_halt(problem, recorded))
         return SurveyedBatch(plan, served, [(problem.unit, problem.group.path) for problem in problems])
 

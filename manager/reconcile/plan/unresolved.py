@@ -37,7 +37,9 @@ def _lacks_tenant(record: Record, intent: Intent, world: Tenancy) -> bool:
 
 def unresolved_shared(rendering: Rendering, intent: Intent, world: Tenancy, records: RecordIndex) -> frozenset[Key]:
     """The targets of several units that a failed unit or item of this rendering may still want."""
-    shared = records.of((SHARED,)) if rendering.problems else ()
+    if not rendering.problems:
+        return frozenset()
+    shared = records.of((SHARED,))
     return frozenset(
         key
         for key in shared
@@ -56,13 +58,17 @@ def with_sharers(
     """The desired targets. One that also belongs to a failed or an unplanned unit stays shared."""
     failures = rendering.failures(intent, world)
     sharers = _sharers_of_access(rendering, failures, records)
-    kept = {key for key, found in sharers.items() if len(found) > 1 and len({unit.key for unit, _ in found if unit}) > 1}
-    kept |= _kept_in_doubt(rendering, intent, records, sharers.keys())
+    kept = {key for key, producers in sharers.items() if _spans_units(producers)}
+    kept |= _shared_with_failures(rendering, intent, records, sharers.keys())
     kept = {key for key in kept if key in records and rendering.desired[key].unit != SHARED}
     desired = as_shared(rendering.desired, records, frozen, whole=is_unplanned is None, kept=kept)
     shared = (key for key in sharers if is_shared(desired[key]))
     lists = {key: rendered_list(failures, records.get(key), sharers[key], is_unplanned) for key in shared}
     return desired | {key: replace(desired[key], sharers=text) for key, text in lists.items()} if lists else desired
+
+
+def _spans_units(producers: Set[Producer]) -> bool:
+    return len(producers) > 1 and len({unit.key for unit, _ in producers if unit}) > 1
 
 
 def _sharers_of_access(rendering: Rendering, failures: Failures, records: RecordIndex) -> dict[Key, set[Producer]]:
@@ -72,16 +78,21 @@ def _sharers_of_access(rendering: Rendering, failures: Failures, records: Record
         key = target.key
         if is_access(key, generated=target.generated) and key in rendering.desired:
             found.setdefault(key, set()).add(Producer.of(target, failures.intent.scope.kind))
-    for key, sharers in found.items() if rendering.problems else ():
+    if not rendering.problems:
+        return found
+
+    for key, sharers in found.items():
         if key in records:
             sharers.update(failed_beside(failures, records[key], rendering.desired[key], sharers))
     return found
 
 
-def _kept_in_doubt(rendering: Rendering, intent: Intent, records: RecordIndex, access: Set[Key]) -> set[Key]:
-    """The other targets do not list their units. A failed item keeps those that it shares, and a failed unit keeps data."""
+def _shared_with_failures(rendering: Rendering, intent: Intent, records: RecordIndex, access: Set[Key]) -> set[Key]:
+    """The targets without a list of sharers that a failure may share: those of a failed item, and the data of a failed unit."""
+    if not rendering.problems:
+        return set()
     kept = set()
-    for key, target in rendering.desired.items() if rendering.problems else ():
+    for key, target in rendering.desired.items():
         record = records.get(key)
         if record is None or target.unit == record.unit or key in access:
             continue

@@ -24,8 +24,10 @@ from copyhold.policy.ssa.payload import Desired
 async def withheld_bindings(
     plan_ctx: PlanContext, inputs: Inputs, rendering: Rendering, items: Sequence[Item], request: PlanRequest
 ) -> list[Decision]:
-    """The decisions that the bindings of failed items would get. They are not executed: only `revoke` reads them."""
-    unresolved = (item.record for item in items if not item.known and is_binding(item.key)) if rendering.withheld else ()
+    """The decisions that the bindings of failed items would get. They are not executed: they only show withdrawn access."""
+    if not rendering.withheld:
+        return []
+    unresolved = (item.record for item in items if not item.known and is_binding(item.key))
     records = {record.key: record for record in unresolved if record is not None}
     if not records:
         return []
@@ -40,9 +42,9 @@ async def withheld_bindings(
 
     ignoring_rivals = replace(rendering, failed_items=rendering.incomplete_items)
     known = {
-        key: each
-        for key, each in records.items()
-        if key in own or is_certainly_unwanted(ignoring_rivals, inputs.intent, inputs.tenancy, each)
+        key: record
+        for key, record in records.items()
+        if key in own or is_certainly_unwanted(ignoring_rivals, inputs.intent, inputs.tenancy, record)
     }
     observed = await observe_records(plan_ctx, inputs.parent, inputs.actor, known, request)
     decisions = (

@@ -11,7 +11,9 @@ from copyhold.apis.record import SHARED, PendingChange, Record
 from copyhold.manager.common.logs import logger
 from copyhold.manager.common.plan_memory import PlanMemory
 from copyhold.manager.reconcile.context import ReconcileContext
-from copyhold.manager.reconcile.plan.planner import owner_of, plan_units, propose_nothing, with_item_changes
+from copyhold.manager.reconcile.plan.decisions import owner_of
+from copyhold.manager.reconcile.plan.planner import plan_units, with_item_changes
+from copyhold.manager.reconcile.plan.without_rendering import propose_nothing
 from copyhold.manager.reconcile.prune.unfinished_bindings import has_bindings, unfinished_bindings, unrendered_bindings
 from copyhold.manager.reconcile.read.plan_context import PlanRequest, UnitProblem
 from copyhold.manager.reconcile.read.sources import Reads

@@ -10,7 +10,7 @@ from copyhold.apis.values import value_class
 from copyhold.manager.reconcile.context import ReconcileContext, Result
 from copyhold.manager.reconcile.interruption import Stopped, never
 from copyhold.manager.reconcile.plan.orphan_groups import match_orphans
-from copyhold.manager.reconcile.plan.planner import propose_nothing
+from copyhold.manager.reconcile.plan.without_rendering import propose_nothing
 from copyhold.manager.reconcile.prune.consistent_reads import confirm_removals
 from copyhold.manager.reconcile.prune.evidence import Judged, gather, pass_gates
 from copyhold.manager.reconcile.prune.waits import OUTDATED_DELAY, delay_pruning, requeue_waiting

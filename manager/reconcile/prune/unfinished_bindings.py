@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from copyhold.apis.meta import Key
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
-from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.plan.proposal import Proposal
 from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.policy.agenda.results import Units
 from copyhold.policy.kube.contents import is_binding

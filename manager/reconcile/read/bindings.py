@@ -29,10 +29,12 @@ async def read_subjects(reader: ClusterReader, owner: Owner, bindings: Iterable[
         if known is not None and known.uid == found["metadata"]["uid"]:
             subjects[decision.key] = subjects_of(found, decision, owner)
 
-    for resource in set(map(resource_for, decisions.values())) if len(decisions) > FEW_BINDINGS else ():
-        with suppress(Forbidden):  # they are read by name then
-            async for item in listed(reader, resource, "", f"{PARENT_PREFIX}{owner.parent}", actor_for(owner), metadata=False):
-                note(item)
+    if len(decisions) > FEW_BINDINGS:  # one list is cheaper than many gets
+        selector = f"{PARENT_PREFIX}{owner.parent}"
+        for resource in set(map(resource_for, decisions.values())):
+            with suppress(Forbidden):  # they are read by name then
+                async for item in listed(reader, resource, "", selector, actor_for(owner), metadata=False):
+                    note(item)
     for found in await gathered(read_binding(reader, owner, decisions[key]) for key in decisions.keys() - subjects.keys()):
         note(found)
     return subjects

@@ -122,7 +122,10 @@ async def render(
 
     result.desired, clashes = distinct(targets)
     _mark_sources(result, inputs, intent)
-    for target in (target for target in targets if target.key in clashes) if clashes else ():
+    if not clashes:
+        return result
+
+    for target in (target for target in targets if target.key in clashes):
         result.fail(target.unit, clashes[target.key], target.sources[0], target.ref, target.groups[0])
         _record_fault(result, target.ref, target.unit, target.tenant, clashes[target.key], records)
     return result

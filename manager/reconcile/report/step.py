@@ -109,10 +109,10 @@ def _warnings(ctx: ReconcileContext, state: ParentState) -> tuple[tuple[Reason, 
 def _watch_warnings(ctx: ReconcileContext, state: ParentState) -> Iterator[tuple[Reason, str]]:
     argument = state.parent.argument
     titles = set(ctx.scheduler.unwatched_sources(state.last_plan.sources))
+    sources = [source for source in state.last_plan.sources if str(source) in titles] if titles else []
     polled = [
         PolledSource(str(source), (source.resource.group, source.resource.plural) == SECRETS, bool(source.name))
-        for source in (state.last_plan.sources if titles else ())
-        if str(source) in titles
+        for source in sources
     ]
     of_sources = list(describe_sources(polled, argument))
     if messages := [*of_sources, *describe_targets(ctx.scheduler.unwatched(state), argument)]:

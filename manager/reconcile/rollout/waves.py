@@ -11,7 +11,9 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED, Record
 from copyhold.manager.common.pacing import paced
 from copyhold.manager.reconcile.context import ReconcileContext, Result
-from copyhold.manager.reconcile.plan.planner import Proposal, owner_of, plan_units
+from copyhold.manager.reconcile.plan.decisions import owner_of
+from copyhold.manager.reconcile.plan.planner import plan_units
+from copyhold.manager.reconcile.plan.proposal import Proposal
 from copyhold.manager.reconcile.plan.survey import Survey, item_and_copy_failures, target_and_group_failures
 from copyhold.manager.reconcile.read.plan_context import NO_UNIT, PlanRequest, UnitProblem
 from copyhold.manager.reconcile.read.sources import Reads

@@ -10,7 +10,7 @@ from copyhold.apis.meta import Key
 from copyhold.apis.parts import is_part, split_part
 from copyhold.apis.record import Record
 from copyhold.apis.values import value_class
-from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.plan.proposal import Proposal
 from copyhold.manager.reconcile.read.plan_context import UnitProblem
 from copyhold.manager.reconcile.read.rendered_instance import RenderedInstance
 from copyhold.manager.reconcile.read.sources import Source

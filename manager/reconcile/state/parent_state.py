@@ -11,7 +11,7 @@ from copyhold.apis.meta import Key, Manifest
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED, Record
 from copyhold.apis.values import value_class
-from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.plan.proposal import Proposal
 from copyhold.manager.reconcile.plan.survey import Survey
 from copyhold.manager.reconcile.read.sources import Source
 from copyhold.manager.reconcile.state.inventory import Inventory

@@ -39,8 +39,10 @@ def requested_units(state: ParentState, intent: Intent, world: Tenancy, triggere
 def _waits_for_another_unit(state: ParentState, intent: Intent, world: Tenancy) -> bool:
     """Whether a failure may keep a target of another unit. Only a full reconcile prunes it after that failure."""
     problems = list(state.last_plan.all_problems())
+    if not problems:
+        return False
     failed = {problem.unit for problem in problems if not problem.item and problem.only is None}
-    leaving = (state.records[key] for key in state.leaving) if problems else ()
+    leaving = (state.records[key] for key in state.leaving)
     of_others = (record for record in leaving if record.unit not in failed or not has_one_unit(record, intent))
     return any(may_be_kept_elsewhere(record, intent, world) for record in of_others)
 

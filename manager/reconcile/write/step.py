@@ -20,7 +20,8 @@ from copyhold.manager.common.pacing import paced
 from copyhold.manager.kube.interfaces import WRITE_TIMEOUT
 from copyhold.manager.reconcile.context import ReconcileContext, Result, Wait
 from copyhold.manager.reconcile.interruption import Stopped, never
-from copyhold.manager.reconcile.plan.planner import Proposal, plan_units
+from copyhold.manager.reconcile.plan.planner import plan_units
+from copyhold.manager.reconcile.plan.proposal import Proposal
 from copyhold.manager.reconcile.read.live import read_parent, resource_of
 from copyhold.manager.reconcile.read.plan_context import PlanRequest
 from copyhold.manager.reconcile.state.outcome import Outcome, unit_of

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 
 from copyhold.apis.meta import Key
 from copyhold.manager.reconcile.context import ReconcileContext, Result
-from copyhold.manager.reconcile.plan.planner import propose_nothing
+from copyhold.manager.reconcile.plan.without_rendering import propose_nothing
 from copyhold.manager.reconcile.prune.all_targets import prune_all
 from copyhold.manager.reconcile.read.plan_context import PlanRequest
 from copyhold.manager.reconcile.state.parent_state import ParentState

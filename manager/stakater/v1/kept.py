@@ -5,7 +5,7 @@ import structlog
 from copyhold.apis.problems import Problem
 from copyhold.manager.common.pacing import gathered
 from copyhold.manager.reconcile.context import ReconcileContext
-from copyhold.manager.reconcile.plan.planner import propose_nothing
+from copyhold.manager.reconcile.plan.without_rendering import propose_nothing
 from copyhold.manager.reconcile.read.plan_context import PlanRequest
 from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.manager.reconcile.write.ssa import patch, read_unchanged_metadata

@@ -8,7 +8,7 @@ from copyhold.apis.problems import Blocked, Gone, Problem, Stale
 from copyhold.apis.reasons import Reason
 from copyhold.apis.values import value_class
 from copyhold.manager.reconcile.context import ReconcileContext, Wait
-from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.plan.proposal import Proposal
 from copyhold.manager.reconcile.read.denials import Denials
 from copyhold.manager.reconcile.read.live import resource_of
 from copyhold.manager.reconcile.read.plan_context import UnitProblem

@@ -22,7 +22,7 @@ from copyhold.apis.stakater.v2status import FallbackReason
 from copyhold.manager.reconcile.context import ReconcileContext, Result
 from copyhold.manager.reconcile.finalize import give_up_without_account
 from copyhold.manager.reconcile.interruption import Interruption
-from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.plan.proposal import Proposal
 from copyhold.manager.reconcile.prune.all_targets import prune_all
 from copyhold.manager.reconcile.prune.step import prune
 from copyhold.manager.reconcile.read.rendered_instance import RenderedInstance

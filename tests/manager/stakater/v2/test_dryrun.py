@@ -12,7 +12,7 @@ from copyhold.apis.problems import Blocked, Gone, Invalid, Problem, Stale, Unava
 from copyhold.apis.reasons import Reason
 from copyhold.manager.kube.interfaces import Applied, Cluster
 from copyhold.manager.reconcile.context import Clock, ReconcileContext, Wait
-from copyhold.manager.reconcile.plan.planner import Proposal
+from copyhold.manager.reconcile.plan.proposal import Proposal
 from copyhold.manager.reconcile.read.live import resource_of
 from copyhold.manager.reconcile.read.plan_context import UnitProblem
 from copyhold.manager.stakater.v2.dryrun import DryRunVerdict, dry_run
