@@ -1,4 +1,7 @@
-"""Applies the targets of new namespaces before the first reconcile of a large parent, which has to check all the others."""
+"""Applies the targets of new namespaces before the first reconcile of a large parent, which has to check all the others.
+
+That reconcile is then queued behind the other parents, and moves ahead if a watch finds drift meanwhile.
+"""
 
 from copyhold.apis.problems import Problem
 from copyhold.manager.reconcile.context import ReconcileContext

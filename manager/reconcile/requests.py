@@ -1,4 +1,4 @@
-"""Decides whether a reconcile answers the parent's request to reconcile."""
+"""Decides whether a reconcile answers the parent's request to reconcile. It then covers the whole parent."""
 
 from typing import NamedTuple
 
