@@ -17,7 +17,7 @@ from copyhold.policy.permits.audit.excess import REMAINS, WIDENED, current_exces
 from copyhold.policy.permits.exceptions.recognition import overrides_of
 from copyhold.policy.permits.status.fields import ENDED, GIVING, UNDECIDED, active_of
 from copyhold.policy.permits.status.reasons import REQUEST_AGAIN, TransitionReason
-from copyhold.policy.permits.status.schedule import ending
+from copyhold.policy.permits.status.schedule import needs_revocation
 
 REMAINS_URGENT = timedelta(days=1)
 """After this time, remaining objects are only a note. They may be meant to stay, and nothing else would end the finding."""
@@ -82,7 +82,7 @@ def _phase_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
 
     if not phase:
         yield unobserved(permit, created, now)
-    elif ending(permit.object, now):
+    elif needs_revocation(permit.object, now):
         ended = _ended_at(permit) or created
         if (is_blocked and not is_superseded) or now - ended >= GRACE:
             summary, remedy = _NOT_REVOKED if ready.get("reason") == Reason.REVOCATION_INCOMPLETE else _NOT_PROCESSED

@@ -31,7 +31,7 @@ from copyhold.policy.kube.timestamps import parse_time
 from copyhold.policy.permits.activation.fail_safe import timers_of
 from copyhold.policy.permits.approval.approvals import recheck
 from copyhold.policy.permits.approval.terms import objection, start_objection
-from copyhold.policy.permits.end.remains import continuing
+from copyhold.policy.permits.end.remains import with_extended_period
 from copyhold.policy.permits.exceptions.preview import without_creates
 from copyhold.policy.permits.exceptions.recognition import overrides_of
 from copyhold.policy.permits.lifecycle import controller_steps
@@ -89,7 +89,7 @@ async def examine(ctx: ReconcileContext, state: ParentState, permits: Permits, s
     if outdated := objection(parent.object, present):
         outdated = f"the template was changed, and the approval is no longer valid: {outdated}"
     outcome = _begin_unless_changed(status, found, outdated or start_objection(parent.object, present, now), now)
-    return replace(outcome, status=continuing(outcome.status, extended))
+    return replace(outcome, status=with_extended_period(outcome.status, extended))
 
 
 async def offered_spec(ctx: ReconcileContext, parent: Parent, permits: Permits) -> Manifest | str:

@@ -15,7 +15,7 @@ from copyhold.manager.reconcile.read.sources import Source
 from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.policy.permits.activation.widening import widen
 from copyhold.policy.permits.permissions.roles import ROLES, Role, RoleKey, role_status
-from copyhold.policy.permits.status.schedule import ending, seconds_left
+from copyhold.policy.permits.status.schedule import needs_revocation, seconds_left
 from copyhold.policy.permits.status.transition import StatusChange
 from copyhold.policy.plan.decision import Owner
 
@@ -36,7 +36,7 @@ async def check_roles(ctx: ReconcileContext, state: ParentState, status: Manifes
     }
     state.set_sources(Source(RBAC_RESOURCES[key.kind], key.namespace, key.name, "") for key in digests)
     permit, now = state.parent, ctx.clock.now()
-    if not state.records or ending(permit.object, now):
+    if not state.records or needs_revocation(permit.object, now):
         return StatusChange(status)
     try:
         async with asyncio.timeout(min(CHECK_SECONDS, seconds_left(permit.object, now) or CHECK_SECONDS)):

@@ -19,7 +19,7 @@ from copyhold.policy.permits.approval.approvable import check_approvable
 from copyhold.policy.permits.approval.template_edits import is_edited, with_template_digest
 from copyhold.policy.permits.approval.terms import check_automatic
 from copyhold.policy.permits.lifecycle import controller_steps
-from copyhold.policy.permits.request.extension import not_continued
+from copyhold.policy.permits.request.extension import dropped_data_message
 from copyhold.policy.permits.status.errors import Refused
 from copyhold.policy.permits.status.reasons import NOT_APPROVABLE, TransitionReason
 from copyhold.policy.permits.status.transition import Transition
@@ -76,7 +76,7 @@ async def retry(ctx: ReconcileContext, parent: Parent, permits: Permits, status:
     except Blocked as problem:
         return PrepareOutcome(*controller_steps.fail(status, str(problem.reason), str(problem), now))
     found = await recheck_snapshot(ctx.cluster, ctx.scheduler.plan_context(parent), parent.object, clear, now)
-    if failure := found.failure or not_continued(status["request"]):
+    if failure := found.failure or dropped_data_message(status["request"]):
         return PrepareOutcome(*controller_steps.fail(status, Reason.DRY_RUN_FAILED, failure, now, found.snapshot))
     if refusal := _why_not_approvable(parent, found, _why_not_automatic(parent, found, now)):
         return PrepareOutcome(*controller_steps.fail(status, *refusal, now, found.snapshot))

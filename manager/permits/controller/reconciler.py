@@ -25,7 +25,7 @@ from copyhold.policy.permits.request.extension import ends_with, extended_name
 from copyhold.policy.permits.status.conditions import with_ready
 from copyhold.policy.permits.status.fields import active_of, holds, phase_of
 from copyhold.policy.permits.status.reasons import TransitionReason
-from copyhold.policy.permits.status.schedule import Action, Due, due, ending
+from copyhold.policy.permits.status.schedule import Action, Due, due, needs_revocation
 from copyhold.policy.permits.status.transition import StatusChange
 
 MAX_STEPS = 12
@@ -166,7 +166,7 @@ class PermitReconciler:
             extended = self.find(parent.ref.key._replace(name=name))
             if ends_with(parent.status, None if extended is None else extended.object, self.now()):
                 return True
-        return ending(parent.object, self.now())
+        return needs_revocation(parent.object, self.now())
 
     async def inventory_lost(self, parent: Parent) -> bool:
         """A status that fails verification cannot prove that the permit has no targets.

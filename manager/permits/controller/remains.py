@@ -7,7 +7,7 @@ from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Problem
 from copyhold.manager.common.pacing import paced
 from copyhold.manager.kube.interfaces import ClusterReader
-from copyhold.policy.permits.end.remains import Query, due_queries, remaining
+from copyhold.policy.permits.end.remains import Query, due_queries, remaining_entry
 
 SEARCH_SECONDS = 10.0
 """The time limit of one attempt. The message about the end waits for the first one."""
@@ -40,4 +40,4 @@ async def search(reader: ClusterReader, permit: Manifest) -> tuple[list[Manifest
 async def _list(reader: ClusterReader, status: Manifest, query: Query) -> list[Manifest]:
     resource = await reader.any_version(query.group, query.kind)
     listing = await reader.list(resource, query.namespace, fields=query.fields, metadata=True)
-    return [entry async for item in paced(listing.items) if (entry := remaining(status, query, item["metadata"]))]
+    return [entry async for item in paced(listing.items) if (entry := remaining_entry(status, query, item["metadata"]))]

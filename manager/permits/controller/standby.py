@@ -19,7 +19,7 @@ from copyhold.manager.reconcile.state.outcome import Outcome
 from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.policy.permits.lifecycle import annotation
 from copyhold.policy.permits.status.fields import holds
-from copyhold.policy.permits.status.schedule import ending, seconds_left, standby_delay
+from copyhold.policy.permits.status.schedule import needs_revocation, seconds_left, standby_delay
 from copyhold.policy.record_index import RecordIndex
 
 log = structlog.get_logger("copyhold")
@@ -39,7 +39,7 @@ class PermitStandby:
             return None
         now = ctx.clock.now()  # read once, or the end could fall between two checks
         left = seconds_left(permit.object, now)
-        if not ending(permit.object, now) and not (holds(permit.status) and annotation.pending(permit.object)):
+        if not needs_revocation(permit.object, now) and not (holds(permit.status) and annotation.pending(permit.object)):
             self._overdue.pop(uid, None)
             return left
         attempts, due = self._overdue.setdefault(uid, (0, ctx.clock.monotonic() + standby_delay(0)))
@@ -70,10 +70,10 @@ class PermitStandby:
 
     async def _has_ended(self, ctx: ReconcileContext, permit: Parent) -> bool:
         """Whether the access is over, or a user has ended it with a signed annotation."""
-        if ending(permit.object, ctx.clock.now()):
+        if needs_revocation(permit.object, ctx.clock.now()):
             return True
         change = await requested_change(self.keyring, permit, ctx.clock.now())
-        return change is not None and ending(permit.object | {"status": permit.status | change.status}, ctx.clock.now())
+        return change is not None and needs_revocation(permit.object | {"status": permit.status | change.status}, ctx.clock.now())
 
 
 def _report(state: ParentState, outcome: Outcome) -> None:

@@ -12,7 +12,7 @@ from copyhold.manager.kube.resources import JOBS
 from copyhold.manager.reconcile.context import ReconcileContext, Result
 from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
 from copyhold.policy.kube.timestamps import parse_time
-from copyhold.policy.permits.activation.fail_safe import DELAY, NO_END, armed, finished_at, timers_of
+from copyhold.policy.permits.activation.fail_safe import DELAY, NO_END, finished_at, timers_of, with_armed_timers
 
 RECHECK_DELAY = 2.0
 """Seconds until a new Job is read again. Its TTL depends on the time of its completion."""
@@ -32,14 +32,14 @@ async def apply_with_timers(ctx: ReconcileContext, state: ParentState, intent: I
     until = parse_time(intent.gate.until)
     jobs = await _own_jobs(ctx, state, intent, keys)
     if len(jobs) < len(keys):
-        problem, result = await apply(armed(intent, jobs, until, ctx.clock.now()), keys)
+        problem, result = await apply(with_armed_timers(intent, jobs, until, ctx.clock.now()), keys)
         if problem is not None or any(not state.records[key].ok for key in keys & state.records.keys()):
             return problem, result
         jobs = await _own_jobs(ctx, state, intent, keys)
     if len(jobs) < len(keys):
         raise Unavailable("spec.failSafe: a Job was deleted right after it was applied: retrying")
 
-    problem, result = await apply(armed(intent, jobs, until, ctx.clock.now()), None)
+    problem, result = await apply(with_armed_timers(intent, jobs, until, ctx.clock.now()), None)
     for job in (job for job in jobs.values() if not finished_at(job)):
         if ctx.clock.now() < parse_time(job["metadata"]["creationTimestamp"]) + timedelta(seconds=DELAY):
             result.requeue_after(WHOLE, RECHECK_DELAY)

@@ -38,7 +38,7 @@ from copyhold.policy.kube.canonical import whole
 from copyhold.policy.permits.activation.fail_safe import NO_END, with_timers
 from copyhold.policy.permits.activation.succession import first_uid, request_name
 from copyhold.policy.permits.request.continuation import TIME_SHIFT, varied_variables
-from copyhold.policy.permits.request.extension import data_deadline, not_continued
+from copyhold.policy.permits.request.extension import data_deadline, dropped_data_message
 from copyhold.policy.permits.status.fields import time_limit
 from copyhold.policy.permits.status.snapshot import Snapshot
 from copyhold.policy.permits.templates.durations import data_refusal, rendered_data
@@ -144,7 +144,7 @@ async def _prepare(
     snapshot = Snapshot(request, trial.rows if before is None else before.preview(trial.rows), grants, roles)
     with _stuck_on_error(Reason.SNAPSHOT_TOO_LARGE):
         check_size([snapshot.request, *snapshot.preview, *snapshot.grants, *snapshot.roles])
-    return Prepared(snapshot, clear, trial.failure or not_continued(request))
+    return Prepared(snapshot, clear, trial.failure or dropped_data_message(request))
 
 
 def _check_data_has_duration(case: PermitRequest, wanted: Intent, rows: Sequence[Manifest], continued: Sequence[Key]) -> None:

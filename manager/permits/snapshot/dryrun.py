@@ -41,7 +41,7 @@ from copyhold.policy.permits.exceptions.other_tools import blocked_tools, refusa
 from copyhold.policy.permits.exceptions.permit import has_record, record_after
 from copyhold.policy.permits.exceptions.preview import override_texts, read_permission, replaced_managers
 from copyhold.policy.permits.permissions.roles import BINDINGS, Binding
-from copyhold.policy.permits.request.extension import changed_target
+from copyhold.policy.permits.request.extension import changed_target_message
 from copyhold.policy.plan.decision import Decision, Owner, Verb
 from copyhold.policy.plan.ownership.precedence import unforceable_conflicts
 from copyhold.policy.plan.remedies import field_taken
@@ -142,7 +142,7 @@ async def _dry_run_rows(
             _raise_if_transient(preview.problem)
         found = foreseen(decision, preview)
         if found["verb"] == "Conflict" and (earlier := extended_owner(parent, preview.taken.values(), plan_ctx.parent_of)):
-            return found | {"message": f"{decision.key}: {changed_target(parent, earlier)}"}
+            return found | {"message": f"{decision.key}: {changed_target_message(parent, earlier)}"}
         if preview.result is None or preview.found is None or "message" in found:
             return found
         async with slots:

@@ -49,7 +49,9 @@ def timed_bindings(intent: Intent, created: Collection[Key]) -> frozenset[Key]:
 def _bindings(intent: Intent) -> Iterator[tuple[Key, Group, Manifest]]:
     """The bindings that end with the permit."""
     for group in intent.groups:
-        for target in group.rendered if group.policy.deletion is not Deletion.ORPHAN else ():
+        if group.policy.deletion is Deletion.ORPHAN:
+            continue
+        for target in group.rendered:
             if is_binding(key := Ref.of(target).key):
                 yield key, group, target
 
@@ -61,10 +63,12 @@ def _can_be_timed(key: Key, group: Group, target: Manifest, created: Collection[
 
 
 def timer_namespaces(status: Manifest) -> set[str]:
-    """The namespaces in which a permit may have a timer."""
+    """The namespaces in which a permit may have a timer. A permit without an end has none."""
+    if not text_at(status, "active", "until"):
+        return set()
     groups = (status.get("request") or {}).get("resources") or ()
     bindings = (target for group in groups for target in group["targets"] if target.get("kind") == "RoleBinding")
-    return {text_at(each, "metadata", "namespace") for each in bindings} - {""} if text_at(status, "active", "until") else set()
+    return {text_at(binding, "metadata", "namespace") for binding in bindings} - {""}
 
 
 def timer_selector(permit: Parent) -> str:

@@ -31,7 +31,9 @@ def ending_before(decision: Decision, permit: Parent, parent_of: ParentOf, now: 
 def after_their_end(decision: Decision, ending: list[Parent]) -> Decision:
     """The decision in which the exceptions of these permits do not block the booking."""
     uids = {other.uid for other in ending}
-    overrides = (replace(each, continues=True) if each.hold.parent in uids else each for each in decision.item.overrides)
+    overrides = (
+        replace(override, continues=True) if override.hold.parent in uids else override for override in decision.item.overrides
+    )
     return replace(decision, item=replace(decision.item, overrides=tuple(overrides)))
 
 

@@ -145,7 +145,7 @@ def _groups(status: Manifest) -> Sequence[Manifest]:
     return (status.get("request") or {}).get("resources") or ()
 
 
-def armed(intent: Intent, jobs: Mapping[str, Manifest], until: datetime, now: datetime) -> Intent:
+def with_armed_timers(intent: Intent, jobs: Mapping[str, Manifest], until: datetime, now: datetime) -> Intent:
     """The snapshot with the TTLs and the owner references. `jobs` are the live timers, by namespace."""
 
     def completed(target: Manifest, group: Group) -> Manifest:
@@ -165,7 +165,7 @@ def without_timer_references(target: Manifest) -> Manifest:
     """A target as the snapshot has it, without the reference to its timer, or to its Namespace in place of a timer."""
     metadata = dict(target["metadata"])
     owners = metadata.pop("ownerReferences", ())
-    are_added = (text_at(one, "name").startswith(FAIL_SAFE_PREFIX) or text_at(one, "kind") == "Namespace" for one in owners)
+    are_added = (text_at(owner, "name").startswith(FAIL_SAFE_PREFIX) or text_at(owner, "kind") == "Namespace" for owner in owners)
     return target | {"metadata": metadata} if owners and all(are_added) else target
 
 
@@ -178,5 +178,7 @@ def ttl_for(job: Manifest | None, until: datetime, now: datetime) -> int:
 def finished_at(job: Manifest) -> str:
     """The time from which Kubernetes counts the TTL, or "" if it does not count yet."""
     conditions = (job.get("status") or {}).get("conditions") or ()
-    final = (each for each in conditions if each["type"] in ("Complete", "Failed") and each["status"] == "True")
+    final = (
+        condition for condition in conditions if condition["type"] in ("Complete", "Failed") and condition["status"] == "True"
+    )
     return text_at(next(final, {}), "lastTransitionTime")

@@ -74,7 +74,10 @@ def in_one_chain(permit: Parent, other: Parent) -> bool:
 
 
 def _follows(permit: Parent, other: Parent) -> bool:
-    """If its `firstUid` is unknown, a follow-up names the extended permit, and starts at the end of that permit."""
+    """Whether a follow-up without a `firstUid` extends `other`, or the same permit as `other`.
+
+    Such a follow-up names the extended permit, and starts at the end of that permit.
+    """
     name, start = (text_at(permit.status, "request", field) for field in ("extends", "startTime"))
     if not name or text_at(permit.status, "request", "firstUid"):
         return False
@@ -85,7 +88,7 @@ def _follows(permit: Parent, other: Parent) -> bool:
 def extended_owner(permit: Parent, managers: Iterable[str], parent_of: Callable[[str], Parent | None]) -> Parent | None:
     """The earlier permit in the chain of a follow-up that is one of these field managers, if any."""
     owners = (parent_of(manager.rpartition("/")[2]) for manager in sorted(managers))
-    return next((each for each in owners if each and each.traits.temporary and in_one_chain(permit, each)), None)
+    return next((owner for owner in owners if owner and owner.traits.temporary and in_one_chain(permit, owner)), None)
 
 
 def may_share(other: Parent, permit: Parent, desired: Desired) -> bool:

@@ -16,7 +16,7 @@ from copyhold.policy.permits.status.actors import SYSTEM
 from copyhold.policy.permits.status.fields import active_of, with_active
 from copyhold.policy.permits.status.reasons import TransitionReason
 from copyhold.policy.permits.status.transition import StatusChange, Transition
-from copyhold.policy.permits.status.wording import joined
+from copyhold.policy.permits.status.wording import join_within
 
 MAX_ENTRIES = 10
 """After this many entries, only a new risk gets another one, so that a changing role cannot fill the audit trail."""
@@ -28,24 +28,24 @@ _MAX_COMPARISONS = 2_000_000
 def widen(status: Manifest, current: Sequence[Manifest], roles: Sequence[str]) -> StatusChange:
     """Compare the `current` grants with the recorded ones. `roles` are the names of the changed roles."""
     before = list(active_of(status).get("addedGrants") or ())
-    new = list(gained([*(status.get("grants") or ()), *before], current))
+    new = list(gained_grants([*(status.get("grants") or ()), *before], current))
     after = sort_grants([*before, *new])
     if all(grant in before for grant in after):
         return StatusChange(status)
     changed = with_active(status, {"addedGrants": after})
-    entries = sum(each["reason"] == TransitionReason.GRANTS_WIDENED for each in status["transitions"])
+    entries = sum(entry["reason"] == TransitionReason.GRANTS_WIDENED for entry in status["transitions"])
     if entries >= MAX_ENTRIES and set(risks_of(after)) <= set(risks_of(before)):
         return StatusChange(changed)
     risks = ", ".join(risk.label for risk in risks_of(new)) or "none"
-    grants = joined([_describe(grant) for grant in worst_first(new)], 1200)
-    message = f"{joined(roles, 300)} changed, and the permit grants more than was approved (risks: {risks}): {grants}"
+    grants = join_within([_describe(grant) for grant in worst_first(new)], 1200)
+    message = f"{join_within(roles, 300)} changed, and the permit grants more than was approved (risks: {risks}): {grants}"
     if entries + 1 >= MAX_ENTRIES:
         message += "; further changes without a new risk are only in status.active.addedGrants"
     until = status["active"].get("until", "")
     return StatusChange(changed, Transition(Phase.ACTIVE, SYSTEM, TransitionReason.GRANTS_WIDENED, message, until))
 
 
-def gained(known: Sequence[Manifest], current: Sequence[Manifest]) -> Iterator[Manifest]:
+def gained_grants(known: Sequence[Manifest], current: Sequence[Manifest]) -> Iterator[Manifest]:
     """The parts of the `current` grants that the `known` ones do not include."""
     budget = _MAX_COMPARISONS
     for grant in current:
@@ -55,9 +55,9 @@ def gained(known: Sequence[Manifest], current: Sequence[Manifest]) -> Iterator[M
             if grant["subject"] == ANYBODY:  # otherwise the role is deleted, and grants nothing
                 yield grant
             continue
-        peers = [each for each in known if each["subject"] == grant["subject"]]
-        peers = [each for each in peers if each.get("namespace") in (None, grant.get("namespace"))]
-        size = sum(len(each.get(field) or ()) for each in peers for field in LISTS)
+        peers = [peer for peer in known if peer["subject"] == grant["subject"]]
+        peers = [peer for peer in peers if peer.get("namespace") in (None, grant.get("namespace"))]
+        size = sum(len(peer.get(field) or ()) for peer in peers for field in LISTS)
         cost = prod(len(grant[field]) for field in LISTS if field in grant) * (size + 100)
         if cost > budget:
             yield grant

@@ -66,15 +66,20 @@ def _apply_adjustments(ask: UserRequest) -> Manifest:
 
 
 def _add_approval(ask: UserRequest, status: Manifest) -> StatusChange:
-    request, permit = status["request"], ask.permit | {"status": status}
+    """Add the reviewer's approval to those that still count. The permit is Approved once they reach the quorum."""
+    request = status["request"]
+    permit = ask.permit | {"status": status}
     check_approval(permit, ask.present, ask.actor, ask.now)
     check_comment(request, ask.present, ask.wish.message)
-    standing, required = counting(permit, ask.present, ask.now), quorum(request, ask.present)
-    others = [each for each in standing if not may_be_same(each["reviewer"], ask.actor)]
+
+    standing = counting(permit, ask.present, ask.now)
+    required = quorum(request, ask.present)
+    others = [approval for approval in standing if not may_be_same(approval["reviewer"], ask.actor)]
     if len(others) < len(standing) < required:  # a repeated approval completes a review whose quorum was lowered again
-        earlier = next(each["reviewer"] for each in standing if each not in others)
+        earlier = next(approval["reviewer"] for approval in standing if approval not in others)
         refusal = f'subject "{ask.actor["name"]}" has approved already: {required} different reviewers are required'
         raise Refused(409, refusal + why_same(ask.actor, earlier))
+
     approvals = [*others, _approval(ask.actor, request, ask.now, ask.wish.message)]
     dropped = len((status.get("review") or {}).get("approvals") or ()) > len(standing)
     cleared = _CLEARED if dropped else ""
@@ -82,6 +87,7 @@ def _add_approval(ask: UserRequest, status: Manifest) -> StatusChange:
         count = f"{len(approvals)} of {required} approvals"
         review = with_quorum({"verdict": "Pending", "approvals": approvals}, request, required)
         return _partial_approval(ask, status, review, f"{count} ({cleared})" if cleared else count)
+
     review = {"verdict": "Approved", "reviewer": ask.actor, "digest": request["digest"], "approvals": approvals}
     if ask.wish.message:
         review["message"] = ask.wish.message
@@ -98,7 +104,10 @@ def with_quorum(review: Manifest, request: Manifest, required: int) -> Manifest:
 
 
 def _partial_approval(ask: UserRequest, status: Manifest, review: Manifest, count: str) -> StatusChange:
-    """The message is stored only in the approval. In `review.message`, the next reviewer's patch would send it as their own."""
+    """Record an approval after which more are needed.
+
+    The message is stored only in the approval. In `review.message`, the next reviewer's patch would send it as their own.
+    """
     message = f"{count}: {ask.wish.message}" if ask.wish.message else count
     step = Transition(Phase.REQUESTED, ask.actor, TransitionReason.APPROVAL_RECORDED, message)
     return StatusChange(enter_phase(with_review(status, review), Phase.REQUESTED, ask.now), step, count)

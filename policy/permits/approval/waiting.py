@@ -19,31 +19,49 @@ from copyhold.policy.permits.status.reasons import APPROVAL_INVALID, NOT_APPROVA
 
 def while_waiting(permit: Manifest, present: Manifest | str, now: datetime) -> Manifest:
     """The status with a Ready condition for `present`: the spec of the template, or why the template is no longer offered."""
-    status, phase = permit["status"], Phase(permit["status"]["phase"])
-    request, ready = status["request"], READY_BY_PHASE[phase]
-    template, reason = request["template"]["name"], APPROVAL_INVALID if phase is Phase.APPROVED else NOT_APPROVABLE
+    status = permit["status"]
+    is_approved = Phase(status["phase"]) is Phase.APPROVED
     if isinstance(present, str):
-        return with_ready(status, now, "False", reason, present)
+        return with_ready(status, now, "False", APPROVAL_INVALID if is_approved else NOT_APPROVABLE, present)
+
     status = with_template_digest(status, present)
-    if phase is Phase.APPROVED:
-        outcome = "returns to review"
-        if is_edited(status, present):
-            kept = f"template {template} was changed after the approval, and the permit keeps its earlier snapshot"
-            outcome, ready = "ends", ("True", TransitionReason.TEMPLATE_CHANGED, kept)
-        if problem := objection(permit, present):
-            problem = (
-                f"template {template} was changed, so the permit {outcome} at its start; to start on time, request a "
-                f"new permit. The approval is no longer valid: {problem}"
-            )
-    else:
-        status = status | {"review": with_quorum(status.get("review") or {}, request, quorum(request, present))}
-        problem, ready = _obstacle(permit, present), (*ready[:2], "; ".join([ready[2], *_notes(permit, present, now)]))
-    return with_ready(status, now, *(("False", reason, problem) if problem else ready))
+    if is_approved:
+        return _before_start(permit, status, present, now)
+    return _during_review(permit, status, present, now)
+
+
+def _before_start(permit: Manifest, status: Manifest, present: Manifest, now: datetime) -> Manifest:
+    """The status of an approved permit. It tells the requester what will happen at the start."""
+    template = status["request"]["template"]["name"]
+    was_edited = is_edited(status, present)
+    if problem := objection(permit, present):
+        outcome = "ends" if was_edited else "returns to review"
+        message = (
+            f"template {template} was changed, so the permit {outcome} at its start; to start on time, request a "
+            f"new permit. The approval is no longer valid: {problem}"
+        )
+        return with_ready(status, now, "False", APPROVAL_INVALID, message)
+    if was_edited:
+        message = f"template {template} was changed after the approval, and the permit keeps its earlier snapshot"
+        return with_ready(status, now, "True", TransitionReason.TEMPLATE_CHANGED, message)
+    return with_ready(status, now, *READY_BY_PHASE[Phase.APPROVED])
+
+
+def _during_review(permit: Manifest, status: Manifest, present: Manifest, now: datetime) -> Manifest:
+    """The status of an undecided permit, with the quorum that the template requires now."""
+    request = status["request"]
+    status = status | {"review": with_quorum(status.get("review") or {}, request, quorum(request, present))}
+    if problem := _obstacle(permit, present):
+        return with_ready(status, now, "False", NOT_APPROVABLE, problem)
+    value, reason, message = READY_BY_PHASE[Phase(status["phase"])]
+    return with_ready(status, now, value, reason, "; ".join([message, *_notes(permit, present, now)]))
 
 
 def _obstacle(permit: Manifest, present: Manifest) -> str:
+    """Why no reviewer can approve the permit. Empty if one can."""
     request = permit["status"]["request"]
-    rules, required = [request["approvals"], present.get("approvals") or {}], quorum(request, present)
+    rules = [request["approvals"], present.get("approvals") or {}]
+    required = quorum(request, present)
     eligible = count_eligible(rules, permit)
     if eligible is not None and eligible < required:
         why = f"it needs {required} of the users who were approvers at the request and still are, and {eligible} may approve"

@@ -7,7 +7,7 @@ from copyhold.apis.copyhold.permitstatus import ActorType, Phase
 from copyhold.apis.meta import Key, Manifest
 from copyhold.policy.kube.timestamps import parse_time, span
 from copyhold.policy.permits.end.outcome import REVOCATION_GRACE
-from copyhold.policy.permits.end.remains import described
+from copyhold.policy.permits.end.remains import describe_remains
 from copyhold.policy.permits.status.actors import same
 from copyhold.policy.permits.status.fields import ENDED, GIVING, UNDECIDED, active_of, holds
 from copyhold.policy.permits.status.period import period_of
@@ -69,7 +69,7 @@ def ending_of(permit: Manifest, now: datetime | None = None) -> Ending:
         by=by,
         reason=str(entry["reason"]),
         message=str(entry.get("message") or ""),
-        remains=(*_unrevoked(status), *described(search)),
+        remains=(*_unrevoked(status), *describe_remains(search)),
         unchecked=tuple(map(str, search.get("unchecked") or ())),
     )
 

@@ -4,10 +4,10 @@ from collections.abc import Container
 from typing import NamedTuple
 
 from copyhold.apis.meta import Key, Manifest
-from copyhold.policy.permits.end.remains import described, listed_objects, needs_search, queries
+from copyhold.policy.permits.end.remains import describe_remains, listed_objects, needs_search, queries
 from copyhold.policy.permits.status.fields import active_of
 from copyhold.policy.permits.status.reasons import TransitionReason
-from copyhold.policy.permits.status.wording import joined
+from copyhold.policy.permits.status.wording import join_within
 
 
 class Excess(NamedTuple):
@@ -78,8 +78,8 @@ def current_excess(permit: Manifest, deleted: Container[Key] = (), *, is_recorde
     if REMAINS.reason not in found or not (fewer := len(listed_objects(status)) - len(existing)):
         return list(found.values())
     search, before = active_of(status)["remains"], found.pop(REMAINS.reason)
-    if names := described({"objects": existing, "count": search["count"] - fewer}):
-        found[REMAINS.reason] = before._replace(detail=f"check these objects, which may still exist: {joined(names, 1200)}")
+    if names := describe_remains({"objects": existing, "count": search["count"] - fewer}):
+        found[REMAINS.reason] = before._replace(detail=f"check these objects, which may still exist: {join_within(names, 1200)}")
     if unchecked := search.get("unchecked"):  # the earlier detail has named them
-        found.setdefault(UNCHECKED.reason, UNCHECKED._replace(detail=joined(unchecked, 400), since=before.since))
+        found.setdefault(UNCHECKED.reason, UNCHECKED._replace(detail=join_within(unchecked, 400), since=before.since))
     return list(found.values())

@@ -50,7 +50,7 @@ def record_of(permit: Parent, tenant: str, default_keep_for: str, now: datetime)
         until = min(until, later(now, extended_seconds(default_keep_for or "0s")))
     if until is None or until <= now:
         return None
-    conditions = [each for each in permit.status.get("conditions") or () if each["type"] != SAVED]
+    conditions = [entry for entry in permit.status.get("conditions") or () if entry["type"] != SAVED]
     copy = permit.object | {
         "metadata": {field: value for field, value in permit.object["metadata"].items() if field in _METADATA},
         "status": permit.status | {"keepUntil": format_time(until), "conditions": conditions},
@@ -73,7 +73,7 @@ def usage_of(record: Manifest) -> Usage:
 
 def exceeded_limit(new: Usage, stored: Collection[Usage]) -> str:
     """Why a record does not fit. Empty if it does."""
-    if new.size and sum(each.size for each in (new, *stored) if each.tenant == new.tenant) > TENANT_LIMIT:
+    if new.size and sum(usage.size for usage in (new, *stored) if usage.tenant == new.tenant) > TENANT_LIMIT:
         return f"the PermitRecords of this tenant have reached their limit of {TENANT_LIMIT // _MIB} MiB"
     return ""
 
@@ -88,7 +88,7 @@ def is_due(record: Manifest, now: datetime) -> bool:
 
 def with_failure(status: Manifest, problem: Problem, now: datetime) -> tuple[Manifest, datetime]:
     """The status of a permit whose record was not saved, and the time at which the permit is deleted without one."""
-    conditions = {each["type"]: each for each in status.get("conditions") or ()}
+    conditions = {entry["type"]: entry for entry in status.get("conditions") or ()}
     before = conditions.get(SAVED)
     deadline = (parse_time(before["lastTransitionTime"]) if before else now) + PATIENCE
     message = f"the PermitRecord cannot be saved, so the audit trail is deleted at {format_time(deadline)}: {problem}"

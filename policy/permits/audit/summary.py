@@ -28,7 +28,7 @@ def summarize(permit: Manifest, transition: Manifest) -> Manifest:
     params = spec.get("params") or {}
     return {
         "permit": {key: permit["metadata"][key] for key in ("namespace", "name", "uid")},
-        "transition": _signed(transition),
+        "transition": _signed_fields(transition),
         "previousPhase": trail[-2]["type"] if len(trail) > 1 else None,
         "template": spec.get("template") or {},
         "requester": (spec.get("requester") or {}).get("name"),
@@ -53,7 +53,7 @@ def length_of(summary: Manifest) -> str:
     return "for the template's default duration" if summary["grants"] is None else "without a time limit"
 
 
-def _signed(transition: Manifest) -> Manifest:
+def _signed_fields(transition: Manifest) -> Manifest:
     return {key: value for key, value in transition.items() if key != "eventTime"}
 
 
@@ -64,9 +64,9 @@ def _findings(status: Manifest, transition: Manifest) -> Manifest:
     if transition["type"] != Phase.EXPIRED:
         return {}
     later = (status.get("transitions") or ())[transition["index"] :]
-    outcome = next((_signed(each) for each in later if each["reason"] in OUTCOMES), None)
+    outcome = next((_signed_fields(entry) for entry in later if entry["reason"] in OUTCOMES), None)
     return {
-        "ending": _signed(end_entry(status) or transition),
+        "ending": _signed_fields(end_entry(status) or transition),
         "outcome": outcome,
         "remains": active_of(status).get("remains"),
         "openSessions": bool(session_warning(status)),
@@ -102,7 +102,7 @@ def _approvers(trail: Sequence[Manifest], status: Manifest) -> list[str]:
     given = [
         entry for entry in _verdicts(trail) if entry["type"] != Phase.DENIED and entry.get("digest") == trail[-1].get("digest")
     ]
-    counted = [(each["reviewer"], each["time"]) for each in (status.get("review") or {}).get("approvals") or ()]
+    counted = [(approval["reviewer"], approval["time"]) for approval in (status.get("review") or {}).get("approvals") or ()]
     return _names([entry for entry in given if (entry["actor"], entry["timestamp"]) in counted] or given)
 
 

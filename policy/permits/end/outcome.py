@@ -15,7 +15,7 @@ from copyhold.policy.permits.status.actors import SYSTEM
 from copyhold.policy.permits.status.fields import active_of, holds
 from copyhold.policy.permits.status.reasons import OUTCOMES, TransitionReason
 from copyhold.policy.permits.status.transition import Transition
-from copyhold.policy.permits.status.wording import joined, shorten
+from copyhold.policy.permits.status.wording import join_within, shorten
 
 REVOCATION_GRACE = timedelta(seconds=10)
 """How long a revocation may take before it is recorded as incomplete."""
@@ -52,7 +52,7 @@ def with_findings(overdue: Transition, objects: list[Manifest]) -> Transition:
     """The entry of a stuck revocation, with the objects that a first search has found. A holder can keep a volume for ever."""
     if not objects:
         return overdue
-    names = joined(titles(objects[:MAX_LISTED]), 600, len(objects))
+    names = join_within(titles(objects[:MAX_LISTED]), 600, len(objects))
     message = f"{shorten(overdue.message, 900, str)}; also check these objects, which were written during the permit: {names}"
     return _entry(TransitionReason.REVOCATION_INCOMPLETE, message)
 
@@ -63,10 +63,10 @@ def last_entry(status: Manifest, reported: int = 0) -> Transition | None:
     has_new_objects = remains.get("count", 0) > reported
     parts = []
     if has_new_objects:
-        names = joined(titles(remains["objects"]), 1200, remains["count"])
+        names = join_within(titles(remains["objects"]), 1200, remains["count"])
         parts.append(f"check these objects, which any user may have written during the permit: {names}")
     if remains.get("unchecked") and not retry_of(status):
-        parts.append(f"the search for remaining access is incomplete, so check these: {joined(remains['unchecked'], 400)}")
+        parts.append(f"the search for remaining access is incomplete, so check these: {join_within(remains['unchecked'], 400)}")
     if parts:
         reason = TransitionReason.ACCESS_MAY_REMAIN if has_new_objects else TransitionReason.SEARCH_INCOMPLETE
         return _entry(reason, "; ".join(parts))

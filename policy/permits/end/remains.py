@@ -89,26 +89,30 @@ def queries(permit: Manifest) -> list[Query]:
     return [query._replace(namespace=namespace) for query in _NAMESPACED for namespace in namespaces]
 
 
-def remaining(status: Manifest, query: Query, metadata: Manifest) -> Manifest | None:
+def remaining_entry(status: Manifest, query: Query, metadata: Manifest) -> Manifest | None:
     """The entry of `status.active.remains.objects` for a listed object, or None if it does not count."""
     key = Key(query.group, query.kind, metadata.get("namespace", ""), metadata["name"])
     start = _start(status)
     if start is None or _is_own_template(status, metadata) or any(permit.created for permit in permit_marks(key, metadata)):
         return None
-    since, created = start - _CLOCK_TOLERANCE, parse_time(metadata["creationTimestamp"])
+
+    since = start - _CLOCK_TOLERANCE
+    created = parse_time(metadata["creationTimestamp"])
     # A later change still counts: its time replaces that of an earlier change by the same client.
     if (retry := retry_of(status)) and created > parse_time(retry["since"]) + _CLOCK_TOLERANCE:
         return None
+
     entry = {"kind": key.kind, "name": key.name} | ({"namespace": key.namespace} if key.namespace else {})
     parents = [origin for origin in origins(metadata) if origin.is_about(key) and _is_accounted_for(origin)]
     if created >= since and not any(origin.created for origin in parents):
         return entry | {"change": "Created"}
     if query.kind == _TOKENS.kind:  # Kubernetes labels a token Secret when it is used
         return None
-    writes = (each for each in metadata.get("managedFields") or () if each.get("time") and not each.get("subresource"))
+
+    writes = (write for write in metadata.get("managedFields") or () if write.get("time") and not write.get("subresource"))
     own_managers = tuple(f"/{origin.parent}" for origin in parents)
-    by_others = (each for each in writes if not each.get("manager", "").endswith(own_managers))
-    return entry | {"change": "Changed"} if any(parse_time(each["time"]) >= since for each in by_others) else None
+    by_others = (write for write in writes if not write.get("manager", "").endswith(own_managers))
+    return entry | {"change": "Changed"} if any(parse_time(write["time"]) >= since for write in by_others) else None
 
 
 def _is_accounted_for(origin: Origin) -> bool:
@@ -125,7 +129,7 @@ def search_result(objects: list[Manifest], unchecked: list[str]) -> Manifest:
 def with_search(status: Manifest, objects: list[Manifest], failed: Mapping[Query, str], now: datetime, *, last: bool) -> Manifest:
     """The status after one attempt of the search. `failed` has the cause for each list, and `last` rules out another attempt."""
     before = active_of(status).get("remains") or {}
-    found = sorted([*before.get("objects", ()), *objects], key=lambda each: _KINDS.index(each["kind"]))
+    found = sorted([*before.get("objects", ()), *objects], key=lambda entry: _KINDS.index(entry["kind"]))
     remains = search_result(found, [f"{query} ({cause})" for query, cause in failed.items()])
     remains["count"] = before.get("count", 0) + len(objects)
     since = parse_time(retry_of(status).get("since") or format_time(now))
@@ -138,10 +142,12 @@ def with_search(status: Manifest, objects: list[Manifest], failed: Mapping[Query
 
 def titles(objects: Iterable[Manifest]) -> list[str]:
     """Entries of `status.active.remains.objects` as text, such as `RoleBinding shop/extra (created)`."""
-    return [f"{Key('', each['kind'], each.get('namespace', ''), each['name'])} ({each['change'].lower()})" for each in objects]
+    return [
+        f"{Key('', entry['kind'], entry.get('namespace', ''), entry['name'])} ({entry['change'].lower()})" for entry in objects
+    ]
 
 
-def described(search: Manifest) -> list[str]:
+def describe_remains(search: Manifest) -> list[str]:
     """The `titles` of the objects in `status.active.remains`, and the number of those that are not listed."""
     names = titles(search.get("objects") or ())
     more = search.get("count", 0) - len(names)
@@ -151,7 +157,9 @@ def described(search: Manifest) -> list[str]:
 def listed_objects(status: Manifest) -> dict[Key, Manifest]:
     """The entries of `status.active.remains.objects`, by their keys."""
     objects = (active_of(status).get("remains") or {}).get("objects") or ()
-    return {Key(_GROUPS.get(each["kind"], ""), each["kind"], each.get("namespace", ""), each["name"]): each for each in objects}
+    return {
+        Key(_GROUPS.get(entry["kind"], ""), entry["kind"], entry.get("namespace", ""), entry["name"]): entry for entry in objects
+    }
 
 
 def query_for(key: Key) -> Query:
@@ -159,7 +167,7 @@ def query_for(key: Key) -> Query:
     return Query(key.group, key.kind, _TOKENS.fields if key.kind == _TOKENS.kind else "", key.namespace)
 
 
-def continuing(status: Manifest, extended: Manifest | None) -> Manifest:
+def with_extended_period(status: Manifest, extended: Manifest | None) -> Manifest:
     """The status of a follow-up that has just begun. Its search also covers the time of the extended permit."""
     if extended is None or not active_of(status) or not (start := _start(extended.get("status") or {})):
         return status
@@ -167,15 +175,15 @@ def continuing(status: Manifest, extended: Manifest | None) -> Manifest:
 
 
 def _start(status: Manifest) -> datetime | None:
-    """The first activation counts, even if it has failed, or was that of an extended permit."""
+    """The start of the searched period. The first activation counts, even if it has failed, or was an extended permit's."""
     if first := active_of(status).get("firstFrom"):
         return parse_time(first)
-    begun = (each for each in status.get("transitions") or () if each["reason"] == TransitionReason.ACTIVATION_BEGUN)
-    return next((parse_time(each["timestamp"]) for each in begun), None)
+    begun = (entry for entry in status.get("transitions") or () if entry["reason"] == TransitionReason.ACTIVATION_BEGUN)
+    return next((parse_time(entry["timestamp"]) for entry in begun), None)
 
 
 def _powerful_grants(status: Manifest) -> list[Manifest]:
-    """Pods and Secrets count, because they lead to the permissions of ServiceAccounts."""
+    """The grants that can lead to lasting access. Pods and Secrets count, because they lead to ServiceAccounts."""
     return [
         grant
         for grant in (*(status.get("grants") or ()), *(active_of(status).get("addedGrants") or ()))

@@ -116,7 +116,7 @@ def activate(status: Manifest, now: datetime) -> Stepped:
 def supersede(status: Manifest, message: str) -> Transition | None:
     """The entry for the first value that another client has changed. Later ones get none, so a client cannot fill the trail."""
     _require_phase(status, Phase.ACTIVE)
-    if any(each["reason"] == TransitionReason.SUPERSEDED for each in status["transitions"]):
+    if any(entry["reason"] == TransitionReason.SUPERSEDED for entry in status["transitions"]):
         return None
     return Transition(Phase.ACTIVE, SYSTEM, TransitionReason.SUPERSEDED, cut(message, 2000), active_of(status).get("until", ""))
 
@@ -181,13 +181,13 @@ _MESSAGES: dict[str, str] = {
 
 
 def _with_end(status: Manifest) -> Manifest:
-    """kubectl needs the real end in a field. `active.until` is signed, so it cannot change."""
+    """Add the real end as `active.ended`, for kubectl. `active.until` is signed, so it cannot change."""
     end = period_of(status).end
     return with_active(status, {"ended": end}) if end and active_of(status) else status
 
 
 def _ever_begun(status: Manifest) -> bool:
-    return any(each["reason"] == TransitionReason.ACTIVATION_BEGUN for each in status.get("transitions") or ())
+    return any(entry["reason"] == TransitionReason.ACTIVATION_BEGUN for entry in status.get("transitions") or ())
 
 
 def _require_phase(status: Manifest, *phases: Phase | None) -> Phase | None:
@@ -210,7 +210,7 @@ def _with_auto_approval(status: Manifest, now: datetime) -> Manifest:
 
 
 def _duration_seconds(request: Manifest) -> float | None:
-    """None if the access has no end."""
+    """The length of the access, or None if it has no end."""
     limit = time_limit(request)
     return extended_seconds(limit) if limit else None
 

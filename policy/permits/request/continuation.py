@@ -49,5 +49,5 @@ def _matches(old: object, new: object, other: object, may_vary: Callable[[object
         return all(_matches(old.get(key), new.get(key), other.get(key), may_vary) for key in old.keys() | new.keys())
     if isinstance(old, list) and isinstance(new, list) and isinstance(other, list):
         is_aligned = len(old) == len(new) == len(other)
-        return all(_matches(*each, may_vary) for each in zip(old, new, other, strict=True)) if is_aligned else old == new
+        return all(_matches(*values, may_vary) for values in zip(old, new, other, strict=True)) if is_aligned else old == new
     return old == new or (new != other and may_vary(old, new))

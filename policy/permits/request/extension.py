@@ -20,7 +20,8 @@ _CLOCK_TOLERANCE = timedelta(seconds=3)  # another replica may have ended the ex
 def start_of(permit: Manifest, extended: Manifest | None, now: datetime) -> str:
     """The start of a new follow-up: the end of the extended permit. Raises Refused (403, 409, 422) if it cannot follow it."""
     spec = permit["spec"]
-    what, remedy = f"spec.extends: ResourcePermit {spec['extends']}", "request a new permit instead"
+    what = f"spec.extends: ResourcePermit {spec['extends']}"
+    remedy = "request a new permit instead"
     if extended is None:
         raise Refused(422, f"{what} does not exist in namespace {permit['metadata']['namespace']}: {remedy}")
     if not same(requester_of(permit), requester_of(extended)):
@@ -58,13 +59,13 @@ def data_keys(status: Manifest) -> list[Key]:
     return [key for key, has_condition in targets if not is_stateless(key) or is_generated(key, has_condition=has_condition)]
 
 
-def not_continued(request: Manifest) -> str:
+def dropped_data_message(request: Manifest) -> str:
     """Why a follow-up fails although its dry run succeeds. Empty if it continues all data."""
     dropped = some(request.get("replaces") or (), 3)
     return dropped and f"the follow-up cannot continue {dropped}, which the template now omits, renames or skips"
 
 
-def changed_target(permit: Parent, earlier: Parent) -> str:
+def changed_target_message(permit: Parent, earlier: Parent) -> str:
     """Why a follow-up cannot continue a target of an earlier permit, and what its requester can do."""
     until = text_at(earlier.status, "active", "until") or "its end"
     has_other_reason = text_at(permit.object, "spec", "reason") != text_at(earlier.object, "spec", "reason")

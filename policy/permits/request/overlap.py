@@ -22,7 +22,7 @@ def overlap_warnings(permit: Manifest, others: Iterable[Manifest], now: datetime
     `permit` is the new version, and needs no name or status. Until it is rendered, only permits with its template and its
     parameters are found. `others` may contain an earlier version of it.
     """
-    permits = {text_at(each, "metadata", "name"): each for each in (*others, permit)}
+    permits = {text_at(known, "metadata", "name"): known for known in (*others, permit)}
     granting = [
         _warning(other, shared)
         for _, other in sorted(permits.items())
@@ -35,7 +35,7 @@ def overlap_warnings(permit: Manifest, others: Iterable[Manifest], now: datetime
 
 def _repeats(permit: Manifest, other: Manifest) -> bool:
     """Whether the same user has made the same request twice, and both are undecided."""
-    undecided = all(text_at(each, "status", "phase") in ("", Phase.CREATED, *UNDECIDED) for each in (permit, other))
+    undecided = all(text_at(request, "status", "phase") in ("", Phase.CREATED, *UNDECIDED) for request in (permit, other))
     if other is permit or not undecided or other["metadata"].get("deletionTimestamp"):
         return False
     mine, theirs = permit["spec"], other["spec"]
@@ -69,7 +69,7 @@ def _will_grant(permit: Manifest, permits: Mapping[str, Manifest], after: dateti
 
 
 def _describe_shared_access(permit: Manifest, other: Manifest) -> str:
-    """Returns "" if the permits grant nothing in common."""
+    """Describe what both permits grant. Empty if they grant nothing in common."""
     if _grant_same_access(permit, other):
         return "the same access"
     pairs = product(_grants(permit), _grants(other))
@@ -78,14 +78,15 @@ def _describe_shared_access(permit: Manifest, other: Manifest) -> str:
 
 
 def _grant_same_access(permit: Manifest, other: Manifest) -> bool:
-    """The same template and parameters are not enough, because each requester may be the subject of their own permit.
+    """Whether both permits grant the same access to the same subject.
 
+    The same template and parameters are not enough, because each requester may be the subject of their own permit.
     Unrelated permits share no data, so the access of a permit with data may be limited to its own objects.
     """
     mine, theirs = permit["spec"], other["spec"]
-    if (data_keys(other["status"]) and not _grant_common_access(permit, other)) or any(
-        (mine.get(field) or {}) != (theirs.get(field) or {}) for field in ("template", "params")
-    ):
+    if data_keys(other["status"]) and not _grant_common_access(permit, other):
+        return False
+    if any((mine.get(field) or {}) != (theirs.get(field) or {}) for field in ("template", "params")):
         return False
     return (
         same(mine.get("requester") or {}, theirs.get("requester") or {})
@@ -118,7 +119,9 @@ def _intersect(one: Manifest, other: Manifest) -> bool:
         return False
     if one.get("unresolved") or other.get("unresolved"):
         return True
-    verbs, names = other.get("verbs") or (), [set(row.get("resourceNames") or ()) for row in (one, other)]
+
+    verbs = other.get("verbs") or ()
+    names = [set(row.get("resourceNames") or ()) for row in (one, other)]
     if overlaps(one, verbs, other.get("apiGroups") or (), other.get("resources") or ()):
         return not all(names) or not names[0].isdisjoint(names[1])
     urls = product(one.get("nonResourceURLs") or (), other.get("nonResourceURLs") or ())

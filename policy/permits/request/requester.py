@@ -50,7 +50,8 @@ class Standing:
 
     def may_request(self, template: Manifest, name: str) -> bool:
         """Whether the user may create the permit of this name from the template."""
-        bindings, roles = ([each for each in objects if not _is_temporary(each)] for objects in (self.bindings, self.roles))
+        bindings = [binding for binding in self.bindings if not _is_temporary(binding)]
+        roles = [role for role in self.roles if not _is_temporary(role)]
         return Standing(bindings, roles, self.offers).allows(REQUEST, template, name)
 
     def requestable(self, templates: Sequence[Manifest]) -> list[Manifest]:
@@ -58,7 +59,7 @@ class Standing:
         offered = {(TemplateKind.GLOBAL, name) for name in self.offers.values()}
         allowed = {(kind, name): self.may_request({"kind": kind, "name": name}, "") for kind, name in offered}
         others = self.may_request({"kind": TemplateKind.LOCAL, "name": ""}, "")
-        return [each for each in templates if allowed.get((each["kind"], each["metadata"]["name"]), others)]
+        return [template for template in templates if allowed.get((template["kind"], template["metadata"]["name"]), others)]
 
     def may_approve(self, template: Manifest, name: str) -> bool:
         """Whether the user may write the status of the permit of this name, in either way."""
@@ -69,7 +70,7 @@ class Standing:
         # The stored rules of an aggregated role may come from a role that does not count, so only those of its parts are read.
         roles = map(Role.of, self.roles)
         known = {role.key: Role(role.key, (), role.labels, role.selectors) if role.selectors else role for role in roles}
-        bound = {Binding.of(each).role for each in self.bindings if not self._other_offers(each, template)}
+        bound = {Binding.of(binding).role for binding in self.bindings if not self._other_offers(binding, template)}
         return any(_allows(rule, permission, name) for key in bound & known.keys() for rule in rules_of(key, known))
 
     def _other_offers(self, binding: Manifest, template: Manifest) -> set[str]:
@@ -79,8 +80,8 @@ class Standing:
 
 def bindings_of(user: Manifest, bindings: Iterable[Manifest]) -> list[Manifest]:
     """The RoleBindings and ClusterRoleBindings that name a user, or one of the user's groups."""
-    names = {subject({"kind": "User", "name": user["name"]}, ""), *(f"Group/{one}" for one in user.get("groups") or ())}
-    return [each for each in bindings if not names.isdisjoint(Binding.of(each).subjects)]
+    names = {subject({"kind": "User", "name": user["name"]}, ""), *(f"Group/{group}" for group in user.get("groups") or ())}
+    return [binding for binding in bindings if not names.isdisjoint(Binding.of(binding).subjects)]
 
 
 def binders_of(binding: Manifest) -> Iterator[str]:

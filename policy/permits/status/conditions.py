@@ -39,7 +39,7 @@ def with_ready(status: Manifest, now: datetime, value: str, reason: str, message
     """Return the status with this Ready condition. `lastTransitionTime` changes only if `value` changes."""
     before = ready_of(status)
     ready = condition(before, "Ready", value, reason, message, generation=_GENERATION, now=format_time(now))
-    others = [each for each in status.get("conditions") or () if each.get("type") != "Ready"]
+    others = [other for other in status.get("conditions") or () if other.get("type") != "Ready"]
     return status | {"observedGeneration": _GENERATION, "conditions": [ready, *others]}
 
 

@@ -15,7 +15,10 @@ class Period(NamedTuple):
 
 
 def period_of(status: Manifest) -> Period:
-    """A failed activation counts, because it may have applied some targets. A delayed revocation extends the period."""
+    """Read the period from the audit trail.
+
+    A failed activation counts, because it may have applied some targets. A delayed revocation extends the period.
+    """
     start = end = ""
     for entry in status.get("transitions") or ():
         if entry["reason"] == TransitionReason.ACTIVATION_BEGUN:

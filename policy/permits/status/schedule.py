@@ -101,7 +101,7 @@ def due(permit: Manifest, now: datetime, *, namespace_terminating: bool = False)
             )
 
 
-def ending(permit: Manifest, now: datetime) -> bool:
+def needs_revocation(permit: Manifest, now: datetime) -> bool:
     """Whether the permit still has targets although its access has ended. Revoking them is urgent."""
     status = permit.get("status") or {}
     until = _until(status)
@@ -159,7 +159,7 @@ def _act_or_expire(end: datetime | None, now: datetime, reason: TransitionReason
 
 
 def _reason_of_deleted(permit: Manifest) -> TransitionReason:
-    """After an outage, both the end and the deletion may have passed. The earlier one has ended the permit."""
+    """Why a deleted permit expires. After an outage, both the end and the deletion may have passed: the earlier one counts."""
     status = permit["status"]
     if phase_of(status) in (Phase.CREATED, *UNDECIDED):
         return TransitionReason.WITHDRAWN
@@ -169,10 +169,10 @@ def _reason_of_deleted(permit: Manifest) -> TransitionReason:
 
 
 def _due_before_activation(status: Manifest, now: datetime) -> Due:
-    """Every approval must still be valid when the activation begins."""
+    """The action for an approved permit that has not begun. Every approval must still be valid when the activation begins."""
     request = status["request"]
     approvals = (status.get("review") or {}).get("approvals") or ()
-    lapse = min((good_until(each, request) for each in approvals), default=EARLIEST)  # no approvals: it has lapsed
+    lapse = min((good_until(approval, request) for approval in approvals), default=EARLIEST)  # no approvals: it has lapsed
     start = parse_time(request["startTime"]) if request.get("startTime") else EARLIEST
     if request.get("extends"):
         start -= OVERLAP

@@ -17,7 +17,7 @@ def shorten(text: str, limit: int, escape: Callable[[str], str]) -> str:
     return "".join(pieces) + _ELLIPSIS
 
 
-def joined(texts: Sequence[str], limit: int, total: int = 0) -> str:
+def join_within(texts: Sequence[str], limit: int, total: int = 0) -> str:
     """The first texts that fit in about `limit` bytes, and the number of the others. `total` includes texts that are omitted."""
     short = [shorten(text, min(limit, 400), str) for text in texts]
     count = sum(size <= limit + 2 for size in accumulate(len(text.encode()) + 2 for text in short))

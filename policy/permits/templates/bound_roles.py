@@ -28,9 +28,10 @@ def bound_roles(groups: Iterable[Group], schema: Manifest) -> list[Manifest]:
     """Each role once, from all branches. The groups have placeholders for their expressions, and `schema` is `paramSchema`."""
     targets = [target for group in groups for target in targets_of(group)]
     defined: dict[tuple[str, str], list[Manifest]] = {}
-    for each in targets:
-        if text_at(each, "kind") in ROLES:
-            defined.setdefault((text_at(each, "kind"), text_at(each, "metadata", "name")), []).extend(_rules(each))
+    for target in targets:
+        if (kind := text_at(target, "kind")) in ROLES:
+            defined.setdefault((kind, text_at(target, "metadata", "name")), []).extend(_rules(target))
+
     parameters = {
         placeholder(expression): (name, spec)
         for name, spec in (schema.get("properties") or {}).items()

@@ -28,7 +28,9 @@ def certain_data(spec: Manifest) -> Iterator[str]:
     for group in spec.get("resources") or ():
         policy = group.get("policy") or {}
         is_owned = policy.get("creation", Creation.OWNER) == Creation.OWNER and policy.get("deletion") != Deletion.ORPHAN
-        for target in group.get("targets") or () if is_owned and not policy.get("condition") else ():
+        if not is_owned or policy.get("condition"):
+            continue
+        for target in group.get("targets") or ():
             if "items" not in target and (kind := target_kind(target)) and not is_stateless(Key(*kind, "", "")):
                 yield f"its {kind[1]}"
 
@@ -36,7 +38,9 @@ def certain_data(spec: Manifest) -> Iterator[str]:
 def rendered_data(groups: Iterable[Group]) -> Iterator[Key]:
     """The targets with data that the end of a permit deletes, if it has created them."""
     for group in groups:
-        for target in group.rendered if group.policy.deletion is not Deletion.ORPHAN else ():
+        if group.policy.deletion is Deletion.ORPHAN:
+            continue
+        for target in group.rendered:
             key = Ref.of(target).key
             if not is_stateless(key) or is_generated(key, has_condition=group.policy.condition is not None):
                 yield key

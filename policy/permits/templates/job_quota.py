@@ -16,7 +16,7 @@ class JobPlaces(NamedTuple):
 
 
 def job_places(quota: Manifest) -> JobPlaces | None:
-    """None for a ResourceQuota that does not count Jobs."""
+    """Read the limit and the use of Jobs from a ResourceQuota. None if it does not count Jobs."""
     limit = text_at(quota, "spec", "hard", JOB_COUNT)
     if not limit or quota["spec"].get("scopes") or quota["spec"].get("scopeSelector"):  # no scope matches a Job
         return None

@@ -8,7 +8,7 @@ from copyhold.apis.intent import Creation, Deletion, Group
 from copyhold.apis.meta import GROUP, Manifest, text_at
 from copyhold.apis.reasons import Reason
 from copyhold.policy.account import AUTHENTICATED, groups_of
-from copyhold.policy.permits.status.wording import joined
+from copyhold.policy.permits.status.wording import join_within
 from copyhold.policy.permits.templates.job_quota import JOB_COUNT, job_places
 from copyhold.policy.rbac.needs import target_kind, targets_of
 from copyhold.policy.rbac.permissions import BINDINGS, ROLES
@@ -45,7 +45,9 @@ def reviewer_warning(template: Manifest, lacking: Sequence[tuple[Manifest, str]]
     """The message for these approvers, each with a namespace in which it may not review. Empty if there are none."""
     if not lacking:
         return ""
-    names = joined([f"{approver['kind']} {approver['name']} in namespace {namespace}" for approver, namespace in lacking], 600)
+    names = join_within(
+        [f"{approver['kind']} {approver['name']} in namespace {namespace}" for approver, namespace in lacking], 600
+    )
     if template["kind"] == TemplateKind.LOCAL:
         remedy = "bind the ClusterRole copyhold-permit-local-reviewer to each"
     else:
@@ -77,7 +79,7 @@ def quota_warning(template: Manifest, namespaces: Sequence[str], shortages: Mapp
         return ""
     return (
         f"spec.failSafe: a permit fails without room for its Job, and {JOB_COUNT} is nearly or fully used in "
-        f"{joined(quotas, 600)}: raise the quota, or remove failSafe"
+        f"{join_within(quotas, 600)}: raise the quota, or remove failSafe"
     )
 
 
@@ -100,7 +102,7 @@ def prune_role_warning(argument: str, kinds: Iterable[str]) -> str:
     """The message for the kinds that only the runner may revoke. `argument` names the template in a command."""
     return (
         "spec.impersonation: if the role of the ServiceAccount is deleted during a permit, "
-        f"its changes to objects of kind {joined(sorted(kinds), 600)} stay after the end: "
+        f"its changes to objects of kind {join_within(sorted(kinds), 600)} stay after the end: "
         f"apply the output of `copyhold rbac {argument}`, or add the kinds to the chart value permits.kinds, "
         "which lets the controller change and delete all such objects"
     )
@@ -117,6 +119,6 @@ def atomic_warning(fields: Iterable[tuple[int, str, str]]) -> str:
     if not places:
         return ""
     return (
-        f"{joined(places, 600)}: Kubernetes treats such a list or map as one value, so if a user edits it during a permit, "
+        f"{join_within(places, 600)}: Kubernetes treats such a list or map as one value, so if a user edits it during a permit, "
         "the permit's entries stay after the end: remove policy.protect: false from the group to keep the default protection"
     )

@@ -11,7 +11,7 @@ from copyhold.policy.findings.collect import findings
 from copyhold.policy.findings.permits import Remains
 from copyhold.policy.permits.audit.excess import excess_of
 from copyhold.policy.permits.end.outcome import last_entry, overdue_entry
-from copyhold.policy.permits.end.remains import Query, remaining, search_result
+from copyhold.policy.permits.end.remains import Query, remaining_entry, search_result
 from copyhold.policy.permits.end.sessions import session_warning
 from copyhold.policy.permits.lifecycle.controller_steps import retain
 from copyhold.policy.permits.status.fields import with_active
@@ -111,4 +111,4 @@ def test_the_writes_of_a_parent_are_no_finding(parent: str, name: str, created: 
         "annotations": {f"{ORIGIN_PREFIX}p-1": origin},
         "managedFields": [{"manager": writer, "operation": "Apply", "time": "2026-03-01T12:10:00Z"}],
     }
-    assert (remaining(widened().status, Query(RBAC, "RoleBinding"), metadata) or {}).get("change") == change
+    assert (remaining_entry(widened().status, Query(RBAC, "RoleBinding"), metadata) or {}).get("change") == change

@@ -11,7 +11,7 @@ from copyhold.policy.permits.end.remains import (
     Query,
     due_queries,
     queries,
-    remaining,
+    remaining_entry,
     retry_of,
     search_result,
     with_search,
@@ -44,7 +44,7 @@ def ended(**grant: object) -> Life:
     ],
 )
 def test_only_objects_from_the_time_of_the_permit_count(kind: str, metadata: Manifest, change: str | None) -> None:
-    entry = remaining(ended().status, Query("", kind), {"name": "x", "uid": "x", "creationTimestamp": OLD} | metadata)
+    entry = remaining_entry(ended().status, Query("", kind), {"name": "x", "uid": "x", "creationTimestamp": OLD} | metadata)
     assert (entry or {}).get("change") == change
 
 
@@ -103,7 +103,7 @@ def test_a_repeated_search_adds_only_what_the_failed_lists_show_from_the_time_of
 
     times = {"during": life.now, "after": life.now + timedelta(minutes=1)}
     listed = [{"name": name, "uid": name, "creationTimestamp": format_time(time)} for name, time in times.items()]
-    found = [entry for metadata in listed if (entry := remaining(status, bindings, metadata))]
+    found = [entry for metadata in listed if (entry := remaining_entry(status, bindings, metadata))]
     remains = with_search(status, found, {}, times["after"], last=False)["active"]["remains"]
     assert remains == {"count": 2, "objects": [{"kind": "RoleBinding", "name": "during", "change": "Created"}, role]}
 

@@ -11,7 +11,7 @@ from copyhold.apis.copyhold.permitstatus import Phase
 from copyhold.apis.meta import Manifest
 from copyhold.policy.kube.timestamps import LATEST, format_time, parse_time
 from copyhold.policy.permits.lifecycle.controller_steps import expire, fail
-from copyhold.policy.permits.status.schedule import Action, Due, due, ending, kept_until, seconds_left, standby_delay
+from copyhold.policy.permits.status.schedule import Action, Due, due, kept_until, needs_revocation, seconds_left, standby_delay
 from copyhold.policy.permits.status.snapshot import Snapshot
 from copyhold.policy.upgrade.permits import is_kept_denial
 from tests.policy.permits.build import MADE, NOW, TOM, active, approved, at, begun, in_phase, permit, requested, rules, snapshot
@@ -194,13 +194,13 @@ def test_action_is_unchanged_until_the_returned_time(status: Manifest, minutes: 
     ],
 )
 def test_overdue_access_has_priority(status: Manifest, now: datetime, pressing: bool) -> None:
-    assert ending(permit(status), now) is pressing
+    assert needs_revocation(permit(status), now) is pressing
 
 
 def test_access_of_a_terminating_permit_has_priority() -> None:
     deleted = permit(active() | {"processedItems": [ITEM]})
     deleted["metadata"] = deleted["metadata"] | {"deletionTimestamp": "2026-08-31T10:00:00Z"}
-    assert ending(deleted, NOW)
+    assert needs_revocation(deleted, NOW)
 
 
 @pytest.mark.parametrize(
@@ -256,7 +256,7 @@ def test_the_default_retention_counts_from_the_denial_and_does_not_delay_a_delet
 
 
 def test_access_has_priority_exactly_at_its_end() -> None:
-    assert ending(permit(active() | {"processedItems": [ITEM]}), at(35))
+    assert needs_revocation(permit(active() | {"processedItems": [ITEM]}), at(35))
 
 
 @pytest.mark.parametrize(("minute", "reason"), [(34, "Deleted"), (35, "ExpiredBySystem"), (36, "ExpiredBySystem")])

@@ -3,7 +3,7 @@
 import pytest
 
 from copyhold.apis.meta import Manifest
-from copyhold.policy.permits.activation.widening import MAX_ENTRIES, gained, widen
+from copyhold.policy.permits.activation.widening import MAX_ENTRIES, gained_grants, widen
 from copyhold.policy.permits.notifications.reminders import anchor_of
 from tests.manager.permits.lifecycle import GRANT, Life
 
@@ -24,12 +24,12 @@ from tests.manager.permits.lifecycle import GRANT, Life
     ],
 )
 def test_only_new_permissions_count(before: Manifest, after: Manifest, new: Manifest | None) -> None:
-    assert list(gained([GRANT | before], [GRANT | after])) == ([] if new is None else [GRANT | new])
+    assert list(gained_grants([GRANT | before], [GRANT | after])) == ([] if new is None else [GRANT | new])
 
 
 def test_a_huge_rule_is_not_expanded() -> None:
     huge = GRANT | {field: [str(n) for n in range(3000)] for field in ("verbs", "apiGroups", "resources")}
-    assert list(gained([GRANT], [huge])) == [huge]
+    assert list(gained_grants([GRANT], [huge])) == [huge]
 
 
 def test_harmless_changes_neither_fill_the_trail_nor_hide_a_risk() -> None:
