@@ -79,7 +79,7 @@ async def check_new_accounts(session: Session, planner: Planner, parents: Sequen
         if world.unknown or account.namespace in world.owner:
             whose = "may belong to a Tenant" if world.unknown else f"belongs to Tenant {world.owner[account.namespace]}"
             fault = f"namespace {account.namespace} {whose}, whose users could use ServiceAccount {account.name}"
-            raise _exposed(parent, fault)
+            raise _exposed_account_error(parent, fault)
     check_not_for_teams(list(new.values()), planner.accounts)
 
 
@@ -89,19 +89,24 @@ def check_not_for_teams(parents: Sequence[Parent], accounts: Accounts) -> None:
         account = named_account(parent)
         if account is not None and is_for_teams(account, accounts):
             entry = f"only the entry */{account.name} for teams allows ServiceAccount {account.namespace}/{account.name}"
-            raise _exposed(parent, f"{entry}, and the editors of its namespace could use it")
+            raise _exposed_account_error(parent, f"{entry}, and the editors of its namespace could use it")
 
 
-def _exposed(parent: Parent, fault: str) -> Blocked:
+def _exposed_account_error(parent: Parent, fault: str) -> Blocked:
     remedy = (
         f"use the namespace {ACCOUNTS_NAMESPACE} with a name that no other parent uses, or add --allow-exposed-service-account"
     )
     return Blocked(Reason.ACCOUNT_REFUSED, f"{parent}: spec.{account_field(parent)}: {fault}: {remedy}")
 
 
+def permit_templates(parents: Sequence[Parent]) -> list[Parent]:
+    """The permit templates among the objects that a command treats as parents."""
+    return [parent for parent in parents if not parent.kind.is_parent]
+
+
 async def check_runners(session: Session, parents: Sequence[Parent]) -> None:
     """Raise Blocked if the roles of a permit template would move to another ServiceAccount while its permits need them."""
-    for template in (each for each in parents if not each.kind.is_parent):
+    for template in permit_templates(parents):
         live = await session.read(template)
         if live is not None and _runner(live) != _runner(template):
             await check_unused(session, template, "the permissions of the present spec.impersonation", moves=True)
@@ -136,7 +141,8 @@ async def check_unused(session: Session, template: Parent, what: str, *, moves: 
     remedy = f"wait for its end, or run `copyhold permit expire {argument}`"
     if first.status.get("phase") == Phase.EXPIRED:
         remedy = f"it has ended, and `copyhold permit show {argument}` says why its targets remain"
-    also = f"; the same applies to {some([f'{each.namespace}/{each.name}' for each in others], 10)}" if others else ""
+    other_names = [f"{permit.namespace}/{permit.name}" for permit in others]
+    also = f"; the same applies to {some(other_names, 10)}" if others else ""
     raise Blocked(Reason.ACTIVE, f"{template}: {first} still needs {what}: {remedy}{also}")
 
 
@@ -169,6 +175,7 @@ async def check_users(session: Session, names: Sequence[str]) -> list[str]:
 
 
 async def _is_team(session: Session, subject: Manifest, names: Sequence[str]) -> bool:
+    """Whether a subject can use one of these ServiceAccounts, although it may not write cluster-scoped parents."""
     if subject["kind"] == "Group":
         identity: Manifest = {"groups": [subject["name"]]}
     elif subject["kind"] == "User":

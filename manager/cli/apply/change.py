@@ -31,7 +31,14 @@ from copyhold.manager.cli.apply.plan_check import before_writing, check_forecast
 from copyhold.manager.cli.apply.readers import PendingDryRun, UserView
 from copyhold.manager.cli.apply.roles import generated_roles, role_writes, wanted_roles, write_role
 from copyhold.manager.cli.apply.rules.field_managers import kept_keys, removed_keys, replaces_created_keys
-from copyhold.manager.cli.apply.rules.grants import Objects, belongs_to, gained, grants_of, interim_roles, is_elsewhere
+from copyhold.manager.cli.apply.rules.grants import (
+    Objects,
+    belongs_to,
+    gained_permissions,
+    grants_of,
+    interim_roles,
+    is_elsewhere,
+)
 from copyhold.manager.cli.apply.session import Forecast, Session, forecast
 from copyhold.manager.cli.apply.write_order import await_controller, check_order
 from copyhold.manager.cli.apply.writes import Write, apply, read_as_planned
@@ -87,15 +94,13 @@ class ChangeSet:
 
         Only the edit of a CRD comes first, because a new object may need its new fields.
         """
-        others = sorted((each for each in self.objects if not takes(each.manifest)), key=_position)
-        first = [each for each in others if each.live is None or each.key[:2] == CRD]
-        usual = [
-            *first,
-            *self.roles.writes,
-            *self.roles.accounts,
-            *(each for each in others if each.live is not None and each.key[:2] != CRD),
-            *sorted((each for each in self.objects if takes(each.manifest)), key=lambda parent: parent.live is not None),
-        ]
+        parents = [write for write in self.objects if takes(write.manifest)]
+        others = sorted((write for write in self.objects if not takes(write.manifest)), key=_position)
+        prerequisites = [write for write in others if write.live is None or write.key[:2] == CRD]
+        edits = [write for write in others if write.live is not None and write.key[:2] != CRD]
+        new_parents_first = sorted(parents, key=lambda write: write.live is not None)
+
+        usual = [*prerequisites, *self.roles.writes, *self.roles.accounts, *edits, *new_parents_first]
         by_key = {write.key: write for write in usual}
         return [by_key[key] for key in in_order(by_key, self.orders)]
 
@@ -112,14 +117,16 @@ def only_widens(first: ChangeSet, second: ChangeSet) -> bool:
     announced = {report.parent.ref.key for report in first.forecast.unknown if report.parent.namespace}
     if any(parent.ref.key not in announced for parent in second.parents) or any(write.changes for write in second.objects):
         return False
+
     accepted = {
-        (holder, each._replace(namespace="")) for holder, granted in grants_of(first.roles.interim).items() for each in granted
+        (holder, permission._replace(namespace=""))
+        for holder, permissions in grants_of(first.roles.interim).items()
+        for permission in permissions
     }
-    added = gained(second.roles.live, second.roles.interim)
     return all(
-        each.namespace and (holder, each._replace(namespace="")) in accepted
-        for holder, granted in added.items()
-        for each in granted
+        permission.namespace and (holder, permission._replace(namespace="")) in accepted
+        for holder, permissions in gained_permissions(second.roles.live, second.roles.interim).items()
+        for permission in permissions
     )
 
 
@@ -146,7 +153,7 @@ def parents_in(found: Sequence[Found]) -> list[Parent]:
 
 
 @contextmanager
-def offering_skip() -> Iterator[None]:
+def skip_rbac_advice() -> Iterator[None]:
     """Add the alternative to the error of a user who may not manage the roles."""
     try:
         yield
@@ -167,6 +174,7 @@ class Allowed:
 
 async def plan_change(session: Session, found: Sequence[Found], scope: RoleScope | None, allowed: Allowed) -> ChangeSet:
     """Plan and check all writes. Without a `scope`, no roles are generated. Writes nothing, and raises a Problem."""
+    # 1. The objects of the files. The command generates the roles anew, so it ignores those of `copyhold rbac`.
     parents = parents_in(found)
     if scope is not None:
         found = [item for item in found if not _is_earlier_output(item.manifest, parents)]
@@ -177,22 +185,26 @@ async def plan_change(session: Session, found: Sequence[Found], scope: RoleScope
     changed = [write for write in objects if write.changes]
     if not allowed.key_removal:
         _check_created_keys(planned)
+
+    # 2. The ServiceAccounts and their roles.
     if not allowed.unlisted_account:
         await check_impersonation(session, parents)
     if not allowed.exposed_account:
         await check_new_accounts(session, planner, parents)
-    with offering_skip():
+    with skip_rbac_advice():
         roles = RoleChange() if scope is None else await _role_change(session, planner, parents, scope)
         await check_grants(session.cluster, roles.writes, roles.interim)
-    holders = gained(roles.live, roles.interim)
+    holders = gained_permissions(roles.live, roles.interim).keys()
     if not allowed.externally_managed:
         check_tools({write.key: write.live for write in changed if write.live})
         check_role_tools({write.key: write.live for write in roles.writes if write.live})
     if not allowed.exposed_account:
-        unchecked = await check_users(session, sorted(each.name for each in holders if each.namespace == ACCOUNTS_NAMESPACE))
+        platform_accounts = sorted(holder.name for holder in holders if holder.namespace == ACCOUNTS_NAMESPACE)
+        unchecked = await check_users(session, platform_accounts)
         unchecked += await check_local_templates(session, planner, parents, {write.key for write in changed})
         roles = replace(roles, warnings=[*roles.warnings, *unchecked])
 
+    # 3. What the controller will do. The user stands in for the ServiceAccounts that have yet to get their roles.
     pending = {Identity(holder.namespace, holder.name).user for holder in holders}
     planner = replace(planner, reader=UserView(planner.reader, pending=pending))
     planner = replace(planner, preview=PendingDryRun(session.cluster, planner, files, pending))
@@ -201,6 +213,8 @@ async def plan_change(session: Session, found: Sequence[Found], scope: RoleScope
     shown = await forecast(planner, parents, session.planner_for(parents))
     for_administrators = {f"{report.parent}: {TENANT_CAN_USE}" for report in shown.unknown}  # the user is that tenant
     roles = replace(roles, warnings=[warning for warning in roles.warnings if warning not in for_administrators])
+
+    # 4. The checks of the whole change.
     change = ChangeSet(parents, objects, roles, shown, planner, list(_key_warnings(planned)))
     _check_specs(change)
     check_order(change.forecast, changed)
@@ -217,9 +231,11 @@ def _is_earlier_output(manifest: Manifest, parents: Sequence[Parent]) -> bool:
 def _check_specs(change: ChangeSet) -> None:
     """Raise for a parent that cannot work at all. A failure in one namespace must not keep a change from the others."""
     keys = {parent.ref.key for parent in change.parents}
-    for report in (each for each in change.forecast.reports if each.parent.ref.key in keys):
+    for report in change.forecast.reports:
         problem = report.problem
-        if problem is not None and (isinstance(problem, Invalid) or problem.reason == Reason.ACCOUNT_MISSING):
+        if problem is None or report.parent.ref.key not in keys:
+            continue
+        if isinstance(problem, Invalid) or problem.reason == Reason.ACCOUNT_MISSING:
             raise problem.reworded(f"{report.parent}: {str(problem).removeprefix(f'{report.parent}: ')}")
 
 
@@ -229,7 +245,8 @@ async def _file_write(session: Session, planner: Planner, files: Folder, item: F
     if is_encrypted(item.manifest):
         raise Invalid(Reason.INVALID, f"{item.where}: SOPS has encrypted {ref}: pipe the output of `sops decrypt` to -f -")
     # The planner knows Copyhold's kinds even if they are not installed.
-    resource = await (session.cluster if find(ref.group, ref.kind) else planner.reader).resource(ref.api_version, ref.kind)
+    discovery = session.cluster if find(ref.group, ref.kind) else planner.reader
+    resource = await discovery.resource(ref.api_version, ref.kind)
     namespace = ref.namespace if resource.namespaced else ""
     after = await planner.reader.get(resource, namespace, ref.name)
     try:
@@ -266,12 +283,14 @@ def _key_warnings(planned: Sequence[tuple[Write, Manifest]]) -> Iterator[str]:
 
 
 async def _role_change(session: Session, planner: Planner, parents: Sequence[Parent], scope: RoleScope) -> RoleChange:
+    """Plan the roles of the parents, and their missing ServiceAccounts."""
     await check_runners(session, parents)
     output = await rbac(planner, [parent.ref for parent in parents], scope)
     found = await generated_roles(session, parents, output.objects.keys())
     live = found.own
     wanted = await wanted_roles(planner.reader, output, live)
     interim = wanted.writable(interim_roles(live, wanted.objects))
+
     accounts = [
         Write(SERVICE_ACCOUNTS, manifest, None)
         for key, manifest in output.objects.items()
@@ -280,6 +299,7 @@ async def _role_change(session: Session, planner: Planner, parents: Sequence[Par
     for account in accounts:  # an existing one may have hand-written roles
         if gap := output.gaps.get(Identity(account.key.namespace, account.key.name)):
             raise Invalid(Reason.INVALID, gap)
+
     # The notes do not apply: the command deletes obsolete roles, and its plan names what is unknown.
     warnings = list(dict.fromkeys([*output.warnings, *found.warnings, *wanted.warnings]))
     accounts = [*await namespace_writes(planner, accounts), *accounts]
@@ -296,34 +316,44 @@ async def check_change(session: Session, change: ChangeSet, *, replans: bool) ->
             await check_forecast(session, change.planner, change.parents, change.forecast)
 
 
-async def write_change(session: Session, change: ChangeSet, warnings: list[str]) -> list[Parent]:
-    """Apply all objects, and return the stored parents. Adds to the `warnings`. Raises API errors."""
-    stored: dict[Key, Manifest] = {}
-    orders, seen = change.orders, set[Key]()
+async def write_change(session: Session, change: ChangeSet) -> tuple[list[Parent], list[str]]:
+    """Apply all objects. Returns the stored parents, and the warnings. Raises API errors."""
+    orders = change.orders
     changed = {write.key for write in change.writes if write.changes}
-    new = {write.key.name for write in change.writes if write.key.kind == "Namespace" and write.live is None}
+    new_namespaces = {write.key.name for write in change.writes if write.key.kind == "Namespace" and write.live is None}
+
+    stored: dict[Key, Manifest] = {}
+    known_to_controller = set[Key]()
+    warnings = []
     for write in change.writes:
-        # A parent that the controller sees before its Tenant is Ready without any target.
-        tenants = {key for key in changed & stored.keys() if key.kind == "Tenant"} if takes(write.manifest) else set()
-        if earlier := (predecessors(write.key, orders) | tenants) - seen:
-            await await_controller(session, [parent for parent in change.parents if parent.ref.key in earlier], write.key)
-            seen |= earlier
+        earlier = set(predecessors(write.key, orders))
+        if takes(write.manifest):  # a parent that the controller sees before its Tenant is Ready without any target
+            earlier |= {key for key in changed & stored.keys() if key.kind == "Tenant"}
+        if awaited := earlier - known_to_controller:
+            await await_controller(session, [parent for parent in change.parents if parent.ref.key in awaited], write.key)
+            known_to_controller |= awaited
+
         if write.key in change.roles.wanted:
-            await write_role(session, write, warnings)
+            warnings += await write_role(session, write)
         else:
-            stored[write.key] = await _apply_when_served(session, write, changed, new)
-    parents = []
-    for parent in change.parents:
-        current = Parent(parent.kind, stored[parent.ref.key]) if parent.ref.key in stored else await session.read(parent)
-        if current is None:
-            raise Gone(f"{parent} was deleted after the plan was made")
-        parents.append(current)
-    return parents
+            stored[write.key] = await _apply_when_served(session, write, changed, new_namespaces)
+    return [await _stored_parent(session, parent, stored) for parent in change.parents], warnings
+
+
+async def _stored_parent(session: Session, parent: Parent, stored: Objects) -> Parent:
+    """The parent as the apply has returned it. A parent that needed no write is read."""
+    if parent.ref.key in stored:
+        return Parent(parent.kind, stored[parent.ref.key])
+    live = await session.read(parent)
+    if live is None:
+        raise Gone(f"{parent} was deleted after the plan was made")
+    return live
 
 
 async def _apply_when_served(session: Session, write: Write, changed: set[Key], new_namespaces: set[str]) -> Manifest:
-    """No plan can show how the run itself changes an object: controllers fill a new namespace, and a CRD prunes fields."""
+    """Apply an object, and retry while the API server does not yet serve its new or changed CRD."""
     has_new_schema = definition_of(write.resource) in changed
+    # No plan can show how the run itself changes an object: controllers fill a new namespace, and a CRD prunes fields.
     is_bound = not has_new_schema and write.key.namespace not in new_namespaces
     for delay in _KIND_DELAYS:
         try:

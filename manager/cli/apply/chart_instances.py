@@ -92,8 +92,13 @@ async def _inputs(planner: Planner, cache: Cache, parent: Parent) -> frozenset[K
 
 def is_affected(inputs: Collection[Key], changed: Collection[Key]) -> bool:
     """Whether an instance depends on a changed object. Any Tenant can change its scope, and any CRD its capabilities."""
-    return any(
-        (key[:2] != NAMESPACE and (key[:2] in TENANCY or is_container(key)))
-        or any(key._replace(namespace=space, name=name) in inputs for space in ("", key.namespace) for name in ("", key.name))
-        for key in changed
-    )
+    return any(_affects_all(key) or _is_read(key, inputs) for key in changed)
+
+
+def _affects_all(key: Key) -> bool:
+    return key[:2] != NAMESPACE and (key[:2] in TENANCY or is_container(key))
+
+
+def _is_read(key: Key, inputs: Collection[Key]) -> bool:
+    """Whether the inputs have this object, or a list that contains it."""
+    return any(key._replace(namespace=space, name=name) in inputs for space in ("", key.namespace) for name in ("", key.name))

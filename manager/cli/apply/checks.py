@@ -37,12 +37,12 @@ async def may_write(cluster: Cluster, write: Write) -> bool:
     """Whether the user may patch an existing object, and no other tool deploys it."""
     key = write.key
     permission = Permission(key.namespace, key.group, write.resource.plural, key.name, "patch")
-    return not deploying_tool(write.live or {"metadata": {}}) and await _has(cluster, permission)
+    return not deploying_tool(write.live or {"metadata": {}}) and await _has_permission(cluster, permission)
 
 
 async def check_verb(cluster: Cluster, verb: str, resource: Resource, key: Key) -> None:
     """Raise Forbidden unless the user may do this."""
-    if not await _has(cluster, Permission(key.namespace, key.group, resource.plural, key.name, verb)):
+    if not await _has_permission(cluster, Permission(key.namespace, key.group, resource.plural, key.name, verb)):
         raise Forbidden(f"you may not {verb} {key}: ask an administrator to run the command")
 
 
@@ -51,19 +51,26 @@ async def check_grants(cluster: Cluster, writes: Sequence[Write], roles: Objects
     known = set[Permission]()
     for write in writes:
         key = write.key
-        for verb in ("patch",) if write.live else ("create", "patch"):
-            await check_verb(cluster, verb, write.resource, key)
-        role, verb = (role_of(key, write.manifest), "bind") if key[:2] in BINDINGS else (key, "escalate")
-        if await _has(cluster, Permission(key.namespace, key.group, RBAC_RESOURCES[role.kind].plural, role.name, verb)):
+        if not write.live:
+            await check_verb(cluster, "create", write.resource, key)
+        await check_verb(cluster, "patch", write.resource, key)
+
+        # Without `bind` or `escalate`, a user can grant only the permissions that they have.
+        is_binding = key[:2] in BINDINGS
+        role = role_of(key, write.manifest) if is_binding else key
+        verb = "bind" if is_binding else "escalate"
+        if await _has_permission(
+            cluster, Permission(key.namespace, key.group, RBAC_RESOURCES[role.kind].plural, role.name, verb)
+        ):
             continue
         for permission in sorted(permissions_of(roles[role], key.namespace) - known):
-            if not await _has(cluster, permission):
+            if not await _has_permission(cluster, permission):
                 fault = f"you may not grant {permission}, because you lack that permission"
                 raise Forbidden(f"{key}: {fault}: ask an administrator to run the command")
             known.add(permission)
 
 
-async def _has(cluster: Cluster, permission: Permission) -> bool:
+async def _has_permission(cluster: Cluster, permission: Permission) -> bool:
     if permission.resource.startswith("/"):
         spec = {"nonResourceAttributes": {"path": permission.resource, "verb": permission.verb}}
         review = await cluster.create(REVIEW, "", {"apiVersion": REVIEW.api_version, "kind": REVIEW.kind, "spec": spec})
@@ -78,7 +85,8 @@ async def check_writes(cluster: Cluster, writes: Sequence[Write]) -> list[str]:
     Returns a warning for each refusal that the real write may not get.
     """
     new = {write.key for write in writes if write.live is None}
-    edited, warnings = set[Key](), []
+    edited = set[Key]()
+    warnings = []
     for write in writes:
         key = write.key
         needed = {Key("", "Namespace", "", key.namespace), role_of(key, write.manifest), definition_of(write.resource)}
@@ -93,6 +101,7 @@ async def check_writes(cluster: Cluster, writes: Sequence[Write]) -> list[str]:
 
 
 async def _dry_run(cluster: Cluster, write: Write, awaited: set[Key]) -> str:
+    """Send a dry run. Returns a warning if the `awaited` edits or a migration may explain its refusal, and otherwise raises."""
     key = write.key
     try:
         await send(cluster, write, dry_run=True)

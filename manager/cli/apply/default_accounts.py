@@ -31,10 +31,10 @@ async def with_accounts(session: Session, found: Sequence[Found]) -> tuple[list[
 
     after = [named.get(parent.ref.key, parent) for parent in parents]
     notes = [await _note(session, parent, after) for parent in named.values()]
-    return [_replaced(item, named) for item in found], notes
+    return [_with_named_account(item, named) for item in found], notes
 
 
-def _replaced(item: Found, named: Mapping[Key, Parent]) -> Found:
+def _with_named_account(item: Found, named: Mapping[Key, Parent]) -> Found:
     key = Ref.of(item.manifest).key
     parent = named.get(key) or named.get(key._replace(namespace=""))  # kustomize sets a namespace on cluster-scoped kinds too
     return item if parent is None else replace(item, manifest=parent.object)
@@ -42,21 +42,22 @@ def _replaced(item: Found, named: Mapping[Key, Parent]) -> Found:
 
 async def _note(session: Session, parent: Parent, given: Sequence[Parent]) -> str:
     note = f"{parent} names no ServiceAccount, so the command adds `{line_to_add(parent)}` to its spec: add that line to the file"
-    others = {each.ref.key: each for each in (*await _neighbours(session, parent), *given)}
+    others = {other.ref.key: other for other in (*await _neighbours(session, parent), *given)}
     del others[parent.ref.key]
-    if sharing := sorted(str(each) for each in others.values() if own_account(each) == own_account(parent)):
+    if sharing := sorted(str(other) for other in others.values() if own_account(other) == own_account(parent)):
         return f"{note}. It shares that ServiceAccount, and so its permissions, with {some(sharing)}"
     return note
 
 
 async def _neighbours(session: Session, parent: Parent) -> list[Parent]:
     """The parents and permit templates of the same scope that the user may list."""
+    kinds = _LOCAL if parent.namespace else _GLOBAL
     found = []
-    for kind in _LOCAL if parent.namespace else _GLOBAL:
+    for kind in kinds:
         resource = await session.cluster.resource(kind.api_version, kind.kind)
         try:
             listing = await session.planner.reader.list(resource, parent.namespace)
         except Unreadable:  # the plan still warns of a ServiceAccount that exists
             continue
-        found += [Parent(kind, each) for each in listing.items]
+        found += [Parent(kind, manifest) for manifest in listing.items]
     return found

@@ -46,7 +46,7 @@ def namespace_of(options: Options) -> str:
 
 
 @asynccontextmanager
-async def opened(options: Options) -> AsyncIterator[Session]:
+async def open_session(options: Options) -> AsyncIterator[Session]:
     """A session for the kubeconfig's cluster. It first warns if the controller is down."""
     now = server_time()
     async with connect(options.kubeconfig, options.context, heard=now.heard) as cluster:
@@ -58,7 +58,7 @@ async def opened(options: Options) -> AsyncIterator[Session]:
 
 @contextmanager
 def _without_log() -> Iterator[None]:
-    """The planner is the controller's code, which logs. A program that has configured its log keeps it."""
+    """Discard the log of the planner, which is the controller's code. A program that has configured its log keeps it."""
     if structlog.is_configured():
         yield
         return
@@ -70,7 +70,7 @@ def _without_log() -> Iterator[None]:
 
 
 @contextmanager
-def repeatable() -> Iterator[None]:
+def repeat_advice() -> Iterator[None]:
     """Tell the user how to continue after an error between two writes."""
     try:
         yield
@@ -85,17 +85,19 @@ def repeatable() -> Iterator[None]:
 async def named_parent(session: Session, text: str, options: Options) -> Parent:
     """The parent that an argument names. It may be deleted already, and still have roles."""
     word, *names = text.split("/")
-    served = {(each.group, each.kind) for each in await session.cluster.served()}
+    served = {(resource.group, resource.kind) for resource in await session.cluster.served()}
     found = []
     for kind in kinds(EVERY):
         has_form = all(names) and 1 <= len(names) <= 1 + kind.namespaced
-        if has_form and kind.is_called(word) and (kind.group, kind.kind) in served and not kind.traits.temporary:
-            found.append(Parent.named(kind, names[0] if names[1:] else namespace_of(options), names[-1]))
+        is_available = (kind.group, kind.kind) in served and not kind.traits.temporary
+        if has_form and kind.is_called(word) and is_available:
+            namespace = names[0] if len(names) > 1 else namespace_of(options)
+            found.append(Parent.named(kind, namespace, names[-1]))
     found = [parent for parent in found if takes(parent.object)]
     if not found:
         remedy = "write KIND/NAME, as in gtr/baseline; `kubectl get gtr` also lists the parents of copies"
         raise Invalid(Reason.INVALID, f"{text} names no parent or permit template: {remedy}")
-    if found[1:]:
+    if len(found) > 1:
         choices = " or ".join(parent.kind.crd_name for parent in found)
         raise Invalid(Reason.INVALID, f"{text}: several API groups have this kind: write {choices}")
     return found[0]

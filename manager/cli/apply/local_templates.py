@@ -36,7 +36,7 @@ class _Subject:
 
     async def may(self, cluster: Cluster, permission: Permission) -> bool:
         """Whether it has a permission after the command."""
-        if any(_covers(each, permission) for each in self.pending):
+        if any(_covers(granted, permission) for granted in self.pending):
             return True
         is_group = self.kind == "Group"
         identity = {"groups": [self.name, AUTHENTICATED]} if is_group else {"user": self.name, "groups": groups_of(self.name)}
@@ -58,14 +58,17 @@ async def check_local_templates(
         runner = own_account(template)
         if template.kind is resourcepermittemplate.KIND and runner is not None and await session.read(template) is None:
             try:
-                await _check(session.cluster, planner, template, runner, changed)
+                await _check_template(session.cluster, planner, template, runner, changed)
             except Forbidden:
                 lack = "you may not read the bindings and roles of its namespace, or create LocalSubjectAccessReviews"
                 warnings.append(f"{template}: the command has not checked who can impersonate its ServiceAccount, because {lack}")
     return warnings
 
 
-async def _check(cluster: Cluster, planner: Planner, template: Parent, runner: Identity, changed: Collection[Key]) -> None:
+async def _check_template(
+    cluster: Cluster, planner: Planner, template: Parent, runner: Identity, changed: Collection[Key]
+) -> None:
+    """Raise Blocked if a subject that is no admin of the namespace would gain a permission by impersonating the runner."""
     home = template.namespace
     impersonation = Permission(home, "", "serviceaccounts", runner.name, "impersonate")
     of_admins = (
@@ -73,20 +76,29 @@ async def _check(cluster: Cluster, planner: Planner, template: Parent, runner: I
         Permission(home, GROUP, template.kind.plural, "", "patch"),
     )
     needed: list[Permission] | None = None
+
     for subject in await _subjects(planner.reader, home, changed):
         account = account_of(subject.name)
         if account is not None and (account == runner or account.namespace == planner.accounts.manager_namespace):
             continue
-        if not await subject.may(cluster, impersonation) or any([await subject.may(cluster, each) for each in of_admins]):
+        if not await subject.may(cluster, impersonation):
             continue
-        if needed is None:  # of this template alone, although other parents may share its runner
-            granted = grants_of((await rbac(planner, [template.ref])).objects).get(
-                Key("", "ServiceAccount", home, runner.name), ()
-            )
-            needed = sorted({each._replace(namespace=home) for each in granted})
+        is_admin = any([await subject.may(cluster, permission) for permission in of_admins])
+        if is_admin:
+            continue
+        if needed is None:
+            needed = await _runner_permissions(planner, template, runner)
         for permission in needed:
             if not await subject.may(cluster, permission):
-                raise _bypassed(template, runner, subject, permission)
+                raise _bypass_error(template, runner, subject, permission)
+
+
+async def _runner_permissions(planner: Planner, template: Parent, runner: Identity) -> list[Permission]:
+    """The permissions that the runner gets for this template alone, although other parents may share it."""
+    home = template.namespace
+    output = await rbac(planner, [template.ref])
+    granted = grants_of(output.objects).get(Key("", "ServiceAccount", home, runner.name), ())
+    return sorted({permission._replace(namespace=home) for permission in granted})
 
 
 async def _subjects(reader: ClusterReader, namespace: str, changed: Collection[Key]) -> list[_Subject]:
@@ -97,12 +109,12 @@ async def _subjects(reader: ClusterReader, namespace: str, changed: Collection[K
         if key in changed:
             role = role_of(key, binding)
             pending = permissions_of(await reader.get(RBAC_RESOURCES[role.kind], role.namespace, role.name) or {})
-        for each in binding.get("subjects") or ():
-            kind, name = each["kind"], each["name"]
+        for subject in binding.get("subjects") or ():
+            kind, name = subject["kind"], subject["name"]
             if kind == "ServiceAccount":
                 if not key.namespace:
                     continue
-                kind, name = "User", Identity(each.get("namespace") or namespace, name).user
+                kind, name = "User", Identity(subject.get("namespace") or namespace, name).user
             known = found.get((kind, name))
             found[kind, name] = _Subject(kind, name, frozenset(pending.union(known.pending if known else ())))
     return list(found.values())
@@ -110,13 +122,13 @@ async def _subjects(reader: ClusterReader, namespace: str, changed: Collection[K
 
 async def _bindings(reader: ClusterReader, namespace: str) -> dict[Key, Manifest]:
     local, wide = RBAC_RESOURCES["RoleBinding"], RBAC_RESOURCES["ClusterRoleBinding"]
-    found = {key_of(local, each): each for each in (await reader.list(local, namespace)).items}
+    found = {key_of(local, binding): binding for binding in (await reader.list(local, namespace)).items}
     with suppress(Unreadable):  # a namespace admin answers only for the bindings of the namespace
-        found |= {key_of(wide, each): each for each in (await reader.list(wide)).items}
+        found |= {key_of(wide, binding): binding for binding in (await reader.list(wide)).items}
     return found
 
 
-def _bypassed(template: Parent, runner: Identity, subject: _Subject, permission: Permission) -> Blocked:
+def _bypass_error(template: Parent, runner: Identity, subject: _Subject, permission: Permission) -> Blocked:
     return Blocked(
         Reason.ACCOUNT_REFUSED,
         f"{template}: spec.impersonation: {subject.kind} {subject.name} may impersonate ServiceAccount {runner.name}, "

@@ -65,29 +65,20 @@ def grant_lines(verb: str, grants: Grants, existing: Collection[Key] = (), *, ve
     def holder_lines(holder: Key, subject: str) -> Iterator[PlanLine]:
         permissions = grants[holder]
         yield PlanLine(f"Permissions of {subject}", "bold")
-        yield from (row(verb, line, "") for line in _described(permissions, verbose=verbose))
+        yield from (row(verb, line, "") for line in _permission_lines(permissions, verbose=verbose))
         if holder in existing:
             yield row("warning", "the ServiceAccount already exists: all its users get these permissions", "yellow")
         has_users = holder.namespace not in ("", ACCOUNTS_NAMESPACE)
-        if verb == "grant" and has_users and any(each.namespace != holder.namespace for each in permissions):
+        if verb == "grant" and has_users and any(permission.namespace != holder.namespace for permission in permissions):
             yield row("note", f"every user who can run Pods in namespace {holder.namespace} can use them", "dim")
 
     yield from grouped([Entry(holder, partial(holder_lines, holder)) for holder in sorted(grants)], verbose=verbose)
 
 
-def _described(permissions: Collection[Permission], *, verbose: bool) -> Iterator[str]:
-    by_namespace: dict[str, list[Permission]] = {}
-    for each in sorted(permissions):
-        by_namespace.setdefault(each.namespace, []).append(each)
-    places: dict[str, dict[tuple[str, ...], list[str]]] = {}  # by verbs and resource, and then by the names
-    for namespace, found in by_namespace.items():
-        for rule in rules(found):
-            resource = ".".join(rule.get("nonResourceURLs") or [*rule["resources"], *rule["apiGroups"]]).rstrip(".")
-            by_names = places.setdefault(f"{', '.join(rule['verbs'])} on {resource}", {})
-            by_names.setdefault(tuple(rule.get("resourceNames", ())), []).append(namespace)
-
+def _permission_lines(permissions: Collection[Permission], *, verbose: bool) -> Iterator[str]:
+    """One line for each set of verbs on a resource, with its namespaces. Many lines for named objects become one."""
     listed = ", ".join if verbose else shortened
-    for what, by_names in places.items():
+    for what, by_names in _namespaces_by_rule(permissions).items():
         # A permission for all names, or for the whole cluster, always has its own line.
         narrow = {names: spaces for names, spaces in by_names.items() if names and "" not in spaces}
         merged = narrow if len(narrow) >= MIN_GROUP and not verbose else {}
@@ -98,6 +89,21 @@ def _described(permissions: Collection[Permission], *, verbose: bool) -> Iterato
         if merged:
             objects = sorted(f"{space}/{name}" for names, spaces in merged.items() for space in spaces for name in names)
             yield f"{what} named {shortened(objects)}"
+
+
+def _namespaces_by_rule(permissions: Collection[Permission]) -> dict[str, dict[tuple[str, ...], list[str]]]:
+    """Group the namespaces by a text such as "get, list on pods", and then by the names of the objects."""
+    by_namespace: dict[str, list[Permission]] = {}
+    for permission in sorted(permissions):
+        by_namespace.setdefault(permission.namespace, []).append(permission)
+
+    places: dict[str, dict[tuple[str, ...], list[str]]] = {}
+    for namespace, found in by_namespace.items():
+        for rule in rules(found):
+            resource = ".".join(rule.get("nonResourceURLs") or [*rule["resources"], *rule["apiGroups"]]).rstrip(".")
+            by_names = places.setdefault(f"{', '.join(rule['verbs'])} on {resource}", {})
+            by_names.setdefault(tuple(rule.get("resourceNames", ())), []).append(namespace)
+    return places
 
 
 def show_outcome(parent: Parent, outcome: Outcome) -> None:
@@ -122,4 +128,6 @@ def say_next_step(parent: Parent, outcome: Outcome, controller_namespace: str, *
 def exit_code(outcomes: Sequence[Outcome], goal: State) -> int:
     """0 if all parents have reached the goal, 3 if the others only wait for a user, and otherwise 1."""
     states = {outcome.state for outcome in outcomes} - {goal}
-    return NEEDS_USER if states - {State.DEPENDENT} == {State.NEEDS_USER} else int(bool(states))
+    if not states:
+        return 0
+    return NEEDS_USER if states - {State.DEPENDENT} == {State.NEEDS_USER} else 1

@@ -36,10 +36,13 @@ async def check_forecast(session: Session, planner: Planner, parents: Sequence[P
 
 
 def _losses(planned: Forecast) -> set[tuple[Key, str, str]]:
-    """The key, the UID and the verb. Data counts too if it needs an order of the writes, or if its fate is unknown."""
+    """What a plan removes or adopts, each as its key, its UID and the verb.
+
+    Data counts too if it needs an order of the writes, or if the plan cannot show whether it stays.
+    """
     losses = {(risk.key, "", str(risk.order and sorted(map(sorted, risk.order)))) for _, risk in planned.risks}
     losses |= {(key, "", "") for report in planned.unknown for key in report.data}
-    for target in (each.outcome for report in planned.reports for each in report.targets):
+    for target in (target.outcome for report in planned.reports for target in report.targets):
         live = target.decision.item.live
         if live is not None and (target.verb in _LOSSES or target.recreates):
             losses.add((target.decision.key, live.uid, target.verb))

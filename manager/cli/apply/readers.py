@@ -27,14 +27,14 @@ class UserView(Layer):
         self._homes = sorted(homes)
         self._pending = pending
 
-    def _acting(self, actor: Actor | None) -> Actor | None:
+    def _actor_or_user(self, actor: Actor | None) -> Actor | None:
         return None if actor is None or actor.identity.user in self._pending else actor
 
     async def get(
         self, resource: Resource, namespace: str, name: str, *, actor: Actor | None = None, metadata: bool = False
     ) -> Manifest | None:
         """The object."""
-        return await self._below.get(resource, namespace, name, actor=self._acting(actor), metadata=metadata)
+        return await self._below.get(resource, namespace, name, actor=self._actor_or_user(actor), metadata=metadata)
 
     async def list(
         self,
@@ -49,7 +49,7 @@ class UserView(Layer):
         """The matching objects."""
 
         async def read(place: str) -> Listing:
-            acting = self._acting(actor)
+            acting = self._actor_or_user(actor)
             return await self._below.list(resource, place, labels=labels, fields=fields, actor=acting, metadata=metadata)
 
         try:
@@ -74,7 +74,7 @@ class PendingDryRun(DryRun):
         super().__init__(cluster, listed=planner.listed)
         self._reader = planner.reader
         self._pending = pending
-        self._validated = Validating(files, self._simulated)
+        self._validated = Validating(files, self._simulate)
 
     async def __call__(self, decision: Decision, owner: Owner) -> Preview:
         """The preview as it is once the roles exist."""
@@ -98,7 +98,7 @@ class PendingDryRun(DryRun):
     def _is_pending(self, actor: Actor | None) -> bool:
         return actor is not None and actor.identity.user in self._pending
 
-    async def _simulated(self, decision: Decision, owner: Owner) -> Preview:
+    async def _simulate(self, decision: Decision, owner: Owner) -> Preview:
         key = decision.key
         live = await self._reader.get(resource_for(decision), key.namespace, key.name) if decision.item.live else None
         return preview_of(decision, owner, live)

@@ -1,7 +1,6 @@
 """Finds, writes and deletes the generated roles of parents. A fault in a team's namespace is reported, and stops nothing."""
 
-from collections.abc import Collection, Iterable, Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import field, replace
 from itertools import product
 
@@ -11,7 +10,7 @@ from copyhold.apis.problems import Blocked, Problem, Unavailable
 from copyhold.apis.reasons import Reason
 from copyhold.apis.values import value_class
 from copyhold.manager.cli.apply.checks import check_role_tools
-from copyhold.manager.cli.apply.rules.grants import Grants, Objects, belongs_to, gained, is_elsewhere, is_recorded
+from copyhold.manager.cli.apply.rules.grants import Grants, Objects, belongs_to, gained_permissions, is_elsewhere, is_recorded
 from copyhold.manager.cli.apply.session import Forecast, Session
 from copyhold.manager.cli.apply.writes import Write, apply, delete_generated
 from copyhold.manager.cli.rbac.roles import RbacOutput, rbac
@@ -38,7 +37,7 @@ class FoundRoles:
 
     @property
     def warnings(self) -> list[str]:
-        """One for each similar object."""
+        """A warning for each similar object."""
         return [
             f"{key} has the name of a generated object, but is not recorded as one: it stays as it is" for key in self.similar
         ]
@@ -57,15 +56,9 @@ class WantedRoles:
         return {key: manifest for key, manifest in objects.items() if key not in self.skipped}
 
 
-@contextmanager
-def noting_failure(key: Key, warnings: list[str]) -> Iterator[None]:
-    """Turn the refusal of a request for a generated object in a team's namespace into a warning."""
-    try:
-        yield
-    except Problem as problem:
-        if isinstance(problem, Unavailable) or not is_elsewhere(key):
-            raise
-        warnings.append(f"{key} is not written: {problem}")
+def _is_only_a_warning(key: Key, problem: Problem) -> bool:
+    """Whether a request for a generated object was refused in a team's namespace. A team must not stop the command."""
+    return is_elsewhere(key) and not isinstance(problem, Unavailable)
 
 
 async def generated_roles(
@@ -78,21 +71,11 @@ async def generated_roles(
     reader = session.planner.reader
     searched: list[str] = []
     try:
-        found = await _listed(reader, "", labels)
+        found = await _list_roles(reader, "", labels)
     except Unreadable:
         if not all(parent.namespace for parent in parents):
             raise
-        found = {}
-        for home in sorted({parent.namespace for parent in parents}):
-            found |= await _listed(reader, home, labels)
-            searched.append(home)
-        places = {key.namespace for key in printed}.union(*map(listed_namespaces, filter(has_list, found.values())))
-        for place in sorted(places.difference(searched, [""])):
-            try:
-                found |= await _listed(reader, place, labels)
-            except Unreadable:  # `searched` shows it
-                continue
-            searched.append(place)
+        found, searched = await _list_as_tenant(reader, parents, printed, labels)
 
     named = {key: parent for key in found for parent in parents if belongs_to(key, parent)}
     own = {
@@ -103,7 +86,28 @@ async def generated_roles(
     return FoundRoles(own, sorted(named.keys() - own.keys()), sorted(searched))
 
 
-async def _listed(reader: ClusterReader, namespace: str, labels: Collection[str]) -> dict[Key, Manifest]:
+async def _list_as_tenant(
+    reader: ClusterReader, parents: Sequence[Parent], printed: Collection[Key], labels: Collection[str]
+) -> tuple[dict[Key, Manifest], list[str]]:
+    """List the namespaces of the parents, and then those that their roles name. Also returns the readable namespaces."""
+    found: dict[Key, Manifest] = {}
+    searched = sorted({parent.namespace for parent in parents})
+    for home in searched:
+        found |= await _list_roles(reader, home, labels)
+
+    namespaces = {key.namespace for key in printed}
+    for root_binding in filter(has_list, found.values()):
+        namespaces.update(listed_namespaces(root_binding))
+    for namespace in sorted(namespaces.difference(searched, [""])):
+        try:
+            found |= await _list_roles(reader, namespace, labels)
+        except Unreadable:  # `searched` shows it
+            continue
+        searched.append(namespace)
+    return found, searched
+
+
+async def _list_roles(reader: ClusterReader, namespace: str, labels: Collection[str]) -> dict[Key, Manifest]:
     found: dict[Key, Manifest] = {}
     for (_, kind), label in product((*sorted(BINDINGS), *sorted(ROLES)), labels):
         resource = RBAC_RESOURCES[kind]
@@ -114,7 +118,7 @@ async def _listed(reader: ClusterReader, namespace: str, labels: Collection[str]
 
 def roles_in(output: RbacOutput) -> dict[Key, Manifest]:
     """The roles and bindings of an output, as `apply` writes them."""
-    return {key: annotated(each, {ENDS_WITH_PARENT: "true"}) for key, each in output.objects.items() if key.group == RBAC}
+    return {key: annotated(manifest, {ENDS_WITH_PARENT: "true"}) for key, manifest in output.objects.items() if key.group == RBAC}
 
 
 async def wanted_roles(reader: ClusterReader, output: RbacOutput, live: Objects) -> WantedRoles:
@@ -149,7 +153,10 @@ async def final_roles(planner: Planner, parents: Sequence[Parent], scope: RoleSc
 
 
 def role_writes(live: Objects, wanted: Objects) -> list[Write]:
-    """The applies. An existing binding comes first, so that its former subject gains nothing, and a new one needs its role."""
+    """The applies that turn the live objects into the wanted ones.
+
+    A binding with other subjects precedes the roles, so that its former subject gains nothing. A new binding needs its role.
+    """
     writes = [
         Write(RBAC_RESOURCES[key.kind], manifest, live.get(key))
         for key, manifest in wanted.items()
@@ -159,7 +166,8 @@ def role_writes(live: Objects, wanted: Objects) -> list[Write]:
     def position(write: Write) -> int:
         if write.key[:2] in ROLES:
             return 1
-        return 0 if write.live and write.live.get("subjects") != write.manifest["subjects"] else 2
+        changes_subjects = write.live and write.live.get("subjects") != write.manifest["subjects"]
+        return 0 if changes_subjects else 2
 
     return sorted(writes, key=position)
 
@@ -171,25 +179,41 @@ def _differs(live: Manifest, wanted: Manifest) -> bool:
     return applied != live
 
 
-async def write_role(session: Session, write: Write, warnings: list[str]) -> None:
-    """Apply a generated object. An apply neither undoes a deletion nor changes a `roleRef`, so such an object is replaced."""
+async def write_role(session: Session, write: Write) -> list[str]:
+    """Apply a generated object, and return the warnings."""
     live = write.live
-    with noting_failure(write.key, warnings):
+    try:
+        # An apply neither undoes a deletion nor changes a `roleRef`, so such an object is replaced.
         if live is not None and (terminating(live) or live.get("roleRef") != write.manifest.get("roleRef")):
             await delete_generated(session.cluster, write.key, live)
             write = replace(write, live=None)
         await apply(session.cluster, write)
+    except Problem as problem:
+        if not _is_only_a_warning(write.key, problem):
+            raise
+        return [f"{write.key} is not written: {problem}"]
+    return []
 
 
-async def delete_roles(session: Session, roles: Objects, warnings: list[str]) -> list[Key]:
-    """Delete generated objects, and return those that may still grant permissions. Raises the problems of other scopes."""
-    left = set(roles)
+async def delete_roles(session: Session, roles: Objects) -> tuple[list[Key], list[str]]:
+    """Delete generated objects. Returns those that may still grant permissions, and the warnings. Raises a Problem."""
+    deleted = set()
+    warnings = []
     for key, manifest in roles.items():
-        with noting_failure(key, warnings):
-            if finalizers := await delete_generated(session.cluster, key, manifest):
-                warnings.append(f"{key} grants nothing any more, but the finalizer {', '.join(finalizers)} keeps it")
-            left.remove(key)
-    return sorted(key for key in left if not _is_bound_to(roles[key], roles.keys() - left))
+        try:
+            finalizers = await delete_generated(session.cluster, key, manifest)
+        except Problem as problem:
+            if not _is_only_a_warning(key, problem):
+                raise
+            warnings.append(f"{key} is not written: {problem}")
+            continue
+        deleted.add(key)
+        if finalizers:
+            warnings.append(f"{key} grants nothing any more, but the finalizer {', '.join(finalizers)} keeps it")
+
+    # A binding to a deleted ClusterRole grants nothing.
+    still_granting = [key for key in roles.keys() - deleted if not _is_bound_to(roles[key], deleted)]
+    return sorted(still_granting), warnings
 
 
 def _is_bound_to(manifest: Manifest, roles: Iterable[Key]) -> bool:
@@ -198,19 +222,20 @@ def _is_bound_to(manifest: Manifest, roles: Iterable[Key]) -> bool:
 
 
 async def narrow(
-    session: Session, parent: Parent, scope: RoleScope, granted: Objects, warnings: list[str], *, allow_external: bool
-) -> Grants:
-    """Reduce the roles of a Ready parent to its spec and its inventory. Returns the revoked permissions. Raises a Problem.
+    session: Session, parent: Parent, scope: RoleScope, granted: Objects, *, allow_external: bool
+) -> tuple[Grants, list[str]]:
+    """Reduce the roles of a Ready parent to its spec and its inventory. Raises a Problem.
 
-    `granted` has the roles that the user has accepted.
+    `granted` has the roles that the user has accepted. Returns the revoked permissions, and the warnings.
     """
     output = await needed_roles(session, parent, scope)
     live = (await generated_roles(session, [parent], {*granted, *output.objects})).own
     found = await wanted_roles(session.planner.reader, output, live)
     wanted = found.writable(found.objects)
+
     current = await session.read(parent)
     is_edited = current is not None and (current.uid, current.generation) != (parent.uid, parent.generation)
-    if current is None or is_edited or gained({**live, **granted}, wanted):
+    if current is None or is_edited or gained_permissions({**live, **granted}, wanted):
         raise Blocked(Reason.STALE, "the parent or its namespaces have changed since the plan: run the command again")
 
     writes = role_writes(live, wanted)
@@ -219,7 +244,10 @@ async def narrow(
         await session.records(current)  # `rbac` only warns of an unreadable inventory
     if not allow_external:
         check_role_tools(obsolete | {write.key: write.live for write in writes if write.live})
+
+    warnings = []
     for write in writes:
-        await write_role(session, write, warnings)
-    left = await delete_roles(session, obsolete, warnings)
-    return gained({**wanted, **{key: live[key] for key in left}}, live)
+        warnings += await write_role(session, write)
+    left, not_deleted = await delete_roles(session, obsolete)
+    remaining = wanted | {key: live[key] for key in left}
+    return gained_permissions(remaining, live), warnings + not_deleted

@@ -42,7 +42,9 @@ class Session:
         """The planner for the cluster with these files. Namespaced parents need no cluster-wide permission."""
         files = files or Folder()
         homes = {parent.namespace for parent in parents}
-        reader = UserView(Overlay(self.cluster, files, self.planner.listed, after_apply), () if "" in homes else homes)
+        if "" in homes:  # a cluster-scoped parent needs all namespaces
+            homes = set()
+        reader = UserView(Overlay(self.cluster, files, self.planner.listed, after_apply), homes)
         return replace(self.planner, reader=reader, schemas=Schemas(self.cluster.get_raw, fallback=Schemas(openapi(files))))
 
     async def read(self, parent: Parent) -> Parent | None:
@@ -69,11 +71,16 @@ class Forecast:
 async def _plan_affected(planner: Planner, own: Collection[Key], before: Planner) -> Sequence[PlanReport]:
     """The plans of all parents, except for the instances of charts that the change does not affect."""
     left_out = {key: inputs for key, inputs in (await chart_instances(planner)).items() if key not in own}
-    changed = {*own, *(planner.given.keys if planner.given else ())}
+    changed = set(own)
+    if planner.given:
+        changed.update(planner.given.keys)
+
     while True:
         left_out = {key: inputs for key, inputs in left_out.items() if not is_affected(inputs, changed)}
         planned = await plan(planner, without=left_out)
-        for report in await only_effects(planned, own, before) if left_out else ():
+        if not left_out:
+            return planned
+        for report in await only_effects(planned, own, before):  # a changed target can affect further instances
             changed.update(target.decision.key for target in report.targets if not is_settled(target))
         if not any(is_affected(inputs, changed) for inputs in left_out.values()):
             return planned
@@ -84,14 +91,19 @@ async def forecast(planner: Planner, parents: Sequence[Parent], before: Planner)
     omissions: list[Omission] = []
     keys = {parent.ref.key for parent in parents}
     planner = replace(planner, omit=omissions.append)
-    planned = await with_order_risks(planner, await _plan_affected(planner, keys, replace(before, omit=omissions.append)))
+    before = replace(before, omit=omissions.append)
+
+    planned = await with_order_risks(planner, await _plan_affected(planner, keys, before))
     risks = [(report.parent, risk) for report in planned for risk in report.risks]
-    effects = await only_effects([replace(each, risks=()) for each in planned], keys, replace(before, omit=omissions.append))
+    effects = await only_effects([replace(report, risks=()) for report in planned], keys, before)
+
     reports, unknown = [], []
     for report in await with_restarts(planner, await with_claims(planner, effects)):
-        if report.problem is not None and report.problem.reason == Reason.TENANTS_UNKNOWN and report.parent.ref.key in keys:
+        lacks_tenants = report.problem is not None and report.problem.reason == Reason.TENANTS_UNKNOWN
+        if lacks_tenants and report.parent.ref.key in keys:
             unknown.append(report)
         else:
             reports.append(report)
+
     is_local = all(parent.namespace for parent in parents)  # a tenant is not meant to read the platform's kinds
     return Forecast(reports, () if is_local else list(dict.fromkeys(omissions)), unknown, risks)

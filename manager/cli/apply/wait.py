@@ -54,8 +54,12 @@ async def reconcile(
         first_answer = first_answer or monotonic()
         if follower.is_late or not any(map(gets_answers, follower.live)):
             return follower.outcomes
+
+        # A parent may have read a target that another one has changed in this round.
         if rounds < min(len(parents), MAX_ROUNDS) and any(map(may_affect_others, before, follower.live, strict=False)):
             continue
+
+        # The API server may not enforce a new role yet, so an unexpected failure gets further requests.
         if not follower.has_unexpected_failure or monotonic() - first_answer >= PATIENCE:
             return follower.outcomes
         await asyncio.sleep(LONGEST_DELAY)
@@ -76,8 +80,8 @@ class _Follower:
         self._shown: dict[str, Outcome] = dict.fromkeys((parent.uid for parent in parents), Outcome(State.WORKING))
         self._started = monotonic()
         self._deadline = self._started + seconds
-        self._repaired = {each.uid for each in parents if each.ref.key in repaired}
-        self._failed_before = {each.uid for each in parents if outcome_of(each).state is State.FAILED}
+        self._repaired = {parent.uid for parent in parents if parent.ref.key in repaired}
+        self._failed_before = {parent.uid for parent in parents if outcome_of(parent).state is State.FAILED}
 
     @property
     def is_late(self) -> bool:
@@ -115,20 +119,24 @@ class _Follower:
             states = {outcome.state for outcome in self.outcomes} - _ENDED
             is_resting = bool(states & _STOPPED) and not states & _BUSY
             remaining = (live for position, live in enumerate(self.live) if position not in ended)
-            if is_resting and requests is not None and all(map(gets_answers, remaining)):
+            is_proven = requests is not None and all(map(gets_answers, remaining))
+            if is_resting and is_proven:
                 return
+            # Without an answer to a request, a failure counts only after it has lasted for a while.
             if self.outcomes != earlier or not is_resting:
                 last_progress = monotonic()
             elif monotonic() - last_progress >= PATIENCE:
                 return
             if not states or self.is_late:
                 return
+
             if delay == LONGEST_DELAY and self.outcomes == earlier:
                 await check_can_start(self._session.cluster)
             await asyncio.sleep(delay)
             delay = min(1.5 * delay, LONGEST_DELAY)
 
     async def _outcome(self, live: Parent, requests: Requests | None) -> Outcome:
+        """Send the request if it is due, and return the outcome. An outcome that is new and not final is shown."""
         outcome = outcome_of(live)
         if requests is not None and gets_answers(live):
             request = await requests.send(live)
@@ -141,6 +149,6 @@ class _Follower:
         return outcome
 
     def _awaits_retry(self, parent: Parent) -> bool:
-        """A change of permissions triggers no reconcile, so without a request an earlier failure counts only after its retry."""
+        """Whether a failure may be from before the change. New permissions trigger no reconcile, so only a retry can tell."""
         is_outdated = parent.uid in self._repaired and parent.uid in self._failed_before
         return is_outdated and monotonic() - self._started < FORBIDDEN_CAP

@@ -26,7 +26,7 @@ MAX_WAIT = 60.0
 
 
 def refuse_risks(risks: Sequence[tuple[Parent, OrderRisk]]) -> None:
-    """Raise Blocked if there are any. The error has one line for each parent."""
+    """Raise Blocked if there is a risk. The error has one line for each parent."""
     lines = {parent.uid: f"{parent} deletes {risk.key} {cause(risk)}: {remedy(parent, risk.order)}" for parent, risk in risks}
     if lines:
         problem = Blocked(Reason.PRUNE_BLOCKED, "nothing was written, because data could be deleted between two writes")
@@ -40,8 +40,9 @@ def check_order(forecast: Forecast, objects: Sequence[Write]) -> None:
     refuse_risks([(parent, risk) for parent, risk in forecast.risks if risk.order is None])
     edited = {write.key for write in objects if write.live}
     unknown = [report for report in forecast.unknown if report.parent.ref.key in edited]
-    if unknown[1:] and (owner := next((report.parent for report in unknown if report.data), None)):
-        fault = f"{owner} has data, and the plan cannot show whether it moves to another parent"
+    owners_of_data = [report.parent for report in unknown if report.data]
+    if len(unknown) > 1 and owners_of_data:
+        fault = f"{owners_of_data[0]} has data, and the plan cannot show whether it moves to another parent"
         raise Blocked(Reason.TENANTS_UNKNOWN, f"{fault}: apply one parent at a time, and start with one that receives data")
 
 

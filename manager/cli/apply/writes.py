@@ -82,9 +82,9 @@ async def apply(cluster: Cluster, write: Write, *, is_bound: bool = True) -> Man
         patch = client_side_patch(live, write.manifest)
         return await cluster.merge_patch(write.resource, key.namespace, key.name, patch, manager=CLIENT_SIDE)
 
-    applied = await retried(attempt)
+    applied = await retry_if_stale(attempt)
     if is_offer(write.manifest):  # its export may move to Git, where the removal of `auto` or `autoIf` must count
-        return await retried(as_client_side)
+        return await retry_if_stale(as_client_side)
     if patch := last_applied_patch(applied):
         return await cluster.merge_patch(write.resource, key.namespace, key.name, patch, manager=LAST_APPLIED_MANAGER)
     return applied
@@ -123,11 +123,11 @@ async def delete_generated(cluster: Cluster, key: Key, live: Manifest) -> list[s
 
     with suppress(Gone):  # the controller was faster
         await cluster.delete(resource, key.namespace, key.name, uid=uid, resource_version="")
-        await retried(release)
+        await retry_if_stale(release)
     return others
 
 
-async def retried[T](attempt: Callable[[], Awaitable[T]]) -> T:
+async def retry_if_stale[T](attempt: Callable[[], Awaitable[T]]) -> T:
     """Repeat a read and a write that is bound to its version, while other clients write in between."""
     for _ in range(ATTEMPTS - 1):
         with suppress(Stale):  # the next attempt reads the object again

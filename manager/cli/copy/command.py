@@ -148,7 +148,7 @@ def copy(
       2  wrong usage
       3  the deletion of copies waits for its confirmation
     """
-    from copyhold.manager.cli.apply.inputs import opened
+    from copyhold.manager.cli.apply.inputs import open_session
     from copyhold.manager.cli.copy.options import (
         NO_NAMESPACES,
         TAKEOVER_IN_GIT,
@@ -174,7 +174,7 @@ def copy(
     metadata = metadata_of("--label", labels), metadata_of("--annotation", annotations)
 
     async def work() -> int:
-        async with opened(options) as session:
+        async with open_session(options) as session:
             ref = await source_ref(session, source, options, is_kind=sources is not None)
             request = CopyRequest(
                 ref, namespaces, copy_name, keys, name, service_account, sources, take_over, *metadata, restart, canaries

@@ -17,7 +17,7 @@ from copyhold.manager.cli.apply.output import warn
 from copyhold.manager.cli.apply.rules.progress import argument
 from copyhold.manager.cli.apply.session import Forecast, Session
 from copyhold.manager.cli.apply.steps import apply_objects
-from copyhold.manager.cli.apply.writes import retried
+from copyhold.manager.cli.apply.writes import retry_if_stale
 from copyhold.manager.cli.copy.helm_releases import check_not_released
 from copyhold.manager.cli.copy.options import NO_NAMESPACES, _check_patterns
 from copyhold.manager.cli.copy.rules.canary import without_canaries
@@ -154,7 +154,7 @@ async def _end_takeover(session: Session, taking: Parent, earlier: Parent | None
         return True
 
     try:
-        if await retried(attempt):
+        if await retry_if_stale(attempt):
             say("The takeover has ended: an object that gets the name of a copy later is not overwritten")
     except Problem as problem:
         problem.add_note(f"{taking} {_STILL_TAKES_OVER}: run this command again")

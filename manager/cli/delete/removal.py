@@ -9,8 +9,8 @@ from copyhold.apis.meta import RBAC, Key, Manifest, text_at
 from copyhold.apis.problems import Blocked, Gone, Invalid, Stale
 from copyhold.apis.reasons import Reason
 from copyhold.apis.values import value_class
-from copyhold.manager.cli.apply.accounts import check_unused
-from copyhold.manager.cli.apply.change import offering_skip
+from copyhold.manager.cli.apply.accounts import check_unused, permit_templates
+from copyhold.manager.cli.apply.change import skip_rbac_advice
 from copyhold.manager.cli.apply.checks import check_role_tools, check_tools, check_verb
 from copyhold.manager.cli.apply.plan_check import before_writing, check_forecast
 from copyhold.manager.cli.apply.roles import FoundRoles, generated_roles
@@ -18,7 +18,7 @@ from copyhold.manager.cli.apply.rules.grants import Objects, is_elsewhere
 from copyhold.manager.cli.apply.rules.planned_state import check_as_planned
 from copyhold.manager.cli.apply.session import Forecast, Session, forecast
 from copyhold.manager.cli.apply.write_order import refuse_risks
-from copyhold.manager.cli.apply.writes import retried
+from copyhold.manager.cli.apply.writes import retry_if_stale
 from copyhold.manager.cli.delete.offer_parts import unused_accounts
 from copyhold.manager.cli.delete.rules.orphan import check_keepable, keeping_spec
 from copyhold.manager.client.planner.planner import Planner
@@ -55,7 +55,7 @@ async def plan_removal(
             await check_verb(cluster, "patch", await _resource(session, parent), parent.ref.key)
     roles = FoundRoles()
     if not skip_rbac:
-        with offering_skip():
+        with skip_rbac_advice():
             roles = await _deletable_roles(session, named, parents)
     deleted = {parent.ref.key: parent.object for parent in parents if not parent.deleting}
     if not allow_external:
@@ -103,7 +103,7 @@ async def _deletable_roles(session: Session, named: Sequence[Parent], existing: 
     roles = await generated_roles(session, named, printed, labels=[""])  # a role whose label was removed still grants
     for key in (key for key in roles.own if not is_elsewhere(key)):
         await check_verb(session.cluster, "delete", RBAC_RESOURCES[key.kind], key)
-    for template in (each for each in named if not each.kind.is_parent):
+    for template in permit_templates(named):
         try:
             await check_unused(session, template, "its roles")
         except Blocked as problem:
@@ -120,8 +120,9 @@ async def check_removal(session: Session, named: Sequence[Parent], removal: Remo
             await _read_if_present(session, await _resource(session, parent), parent.ref.key, planned.get(parent.ref.key))
         for key in (key for key in removal.roles.own if not is_elsewhere(key)):
             await _read_if_present(session, RBAC_RESOURCES[key.kind], key, removal.roles.own[key])
-        for template in (each for each in named if not each.kind.is_parent and removal.roles.own):
-            await check_unused(session, template, "its roles")
+        if removal.roles.own:
+            for template in permit_templates(named):
+                await check_unused(session, template, "its roles")
         if replans:
             await check_forecast(session, removal.planner, named, removal.forecast)
 
@@ -136,7 +137,7 @@ async def delete_parent(session: Session, parent: Parent) -> None:
             await session.cluster.delete(resource, parent.namespace, parent.name, uid=parent.uid, resource_version=version)
 
     with suppress(Gone):  # an earlier deletion has just ended
-        await retried(attempt)
+        await retry_if_stale(attempt)
 
 
 async def orphan_parent(session: Session, parent: Parent) -> None:
@@ -169,9 +170,9 @@ async def orphan_parent(session: Session, parent: Parent) -> None:
 
     if parent.deleting and keeping_spec(parent) == parent.object["spec"]:
         return  # as after an earlier run
-    prepared = await retried(prepare)
+    prepared = await retry_if_stale(prepare)
     if not prepared.deleting:
-        await retried(delete)
+        await retry_if_stale(delete)
 
 
 async def _read_if_present(session: Session, resource: Resource, key: Key, planned: Manifest | None) -> Manifest | None:

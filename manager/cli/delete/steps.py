@@ -3,7 +3,7 @@
 from copyhold.apis.kind import Parent
 from copyhold.apis.problems import Gone
 from copyhold.manager.cli.apply.change import parents_in
-from copyhold.manager.cli.apply.inputs import named_parent, opened, read_files, repeatable
+from copyhold.manager.cli.apply.inputs import named_parent, open_session, read_files, repeat_advice
 from copyhold.manager.cli.apply.options import Options
 from copyhold.manager.cli.apply.output import (
     exit_code,
@@ -43,7 +43,7 @@ async def delete_parents(
 ) -> int:
     """Delete the named parents or those of the files, and return the exit code. With `keeps`, their targets stay."""
     in_files = parents_in(read_files(paths, options)) if paths else []
-    async with opened(options) as session:
+    async with open_session(options) as session:
         named = in_files or [await named_parent(session, name, options) for name in dict.fromkeys(names)]
         named = await with_binders(session, named)
         with Progress() as progress:
@@ -67,7 +67,7 @@ async def delete_parents(
         if not ask(f"Delete this from {session.server}?", yes=options.yes):
             return 1
         await check_removal(session, named, removal, replans=not options.yes)
-        with repeatable():
+        with repeat_advice():
             return await _delete(session, named, removal, options, keeps=keeps)
 
 
@@ -116,8 +116,7 @@ async def _delete(session: Session, named: list[Parent], removal: Removal, optio
 
 async def _delete_roles(session: Session, parent: Parent, own: Objects, removal: Removal) -> int:
     """Delete the roles of a deleted parent, and return the exit code."""
-    warnings: list[str] = []
-    left = await delete_roles(session, own, warnings)
+    left, warnings = await delete_roles(session, own)
     warn(warnings)
     if left:
         say(f"copyhold: {some([str(key) for key in left])} may still grant permissions of {parent}: run this command again")

@@ -2,7 +2,7 @@
 
 from copyhold.apis.problems import Gone, Invalid
 from copyhold.apis.reasons import Reason
-from copyhold.manager.cli.apply.inputs import named_parent, opened
+from copyhold.manager.cli.apply.inputs import named_parent, open_session
 from copyhold.manager.cli.apply.options import Options
 from copyhold.manager.cli.apply.output import exit_code, say_next_step, show_outcome
 from copyhold.manager.cli.apply.rules.progress import State, cordoned_outcome
@@ -13,7 +13,7 @@ from copyhold.policy.overview.offers import check_takes_request
 
 async def reconcile_parent(name: str, options: Options) -> int:
     """Request a reconcile of the named parent, and return the exit code."""
-    async with opened(options) as session:
+    async with open_session(options) as session:
         named = await named_parent(session, name, options)
         if not takes_requests(named):
             raise Invalid(Reason.INVALID, f"{named} takes no request to reconcile: name a TenantResource or GlobalTenantResource")

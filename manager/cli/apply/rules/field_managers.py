@@ -1,4 +1,4 @@
-"""How `copyhold apply` shares an object with kubectl and with GitOps tools."""
+"""How `copyhold apply` shares an object with kubectl and with other field managers."""
 
 import orjson
 
@@ -15,7 +15,6 @@ from copyhold.policy.ssa.writers import clients, without_marks
 LAST_APPLIED_MANAGER = "kubectl-last-applied"
 """As in kubectl's own migration, another field manager keeps the annotation for a later client-side apply."""
 
-
 _CREATOR = "kubectl-create"
 CLIENT_SIDE = "kubectl-client-side-apply"
 _ANNOTATION = frozenset({(*ANNOTATIONS, f"f:{LAST_APPLIED}")})
@@ -29,21 +28,21 @@ def as_applied(manifest: Manifest) -> Manifest:
 
 def after_apply(live: Manifest, manifest: Manifest) -> Manifest:
     """The object after the command has applied a manifest. Unlike kubectl, it also removes the keys that leave `stringData`."""
-    return without_fields(reapplied(live, manifest), _dropped(live, manifest))
+    return without_fields(reapplied(live, manifest), _dropped_fields(live, manifest))
 
 
-def _dropped(live: Manifest, manifest: Manifest) -> Fields:
+def _dropped_fields(live: Manifest, manifest: Manifest) -> Fields:
     """The values and list entries of the previous file that the manifest lacks, unless another client applies them too.
 
     The client that has created the object may still own them. That would keep them in a server-side apply.
     """
     appliers = (entry for entry in entries_of(live) if entry.get("operation") == "Apply" and not is_entry_of_command(entry))
-    left = without_marks(_previous(live, manifest)) - with_ancestors(fields_of(*appliers)) - _ANNOTATION
+    left = without_marks(_previous_fields(live, manifest)) - with_ancestors(fields_of(*appliers)) - _ANNOTATION
     left -= rendered(left, normalise(manifest))
     return frozenset(field for field in left if field[-1].startswith("k:") or not isinstance(value_at(live, field), dict))
 
 
-def _previous(live: Manifest, manifest: Manifest) -> Fields:
+def _previous_fields(live: Manifest, manifest: Manifest) -> Fields:
     """The fields of the previous file. Before the first apply of a `stringData`, that is the one of `kubectl create`."""
     if replaces_created_keys(live, manifest):
         return _data_of(live, _CREATOR)
@@ -87,9 +86,8 @@ def entries_before_apply(live: Manifest, manifest: Manifest) -> Entries | None:
 
 def needs_migration(live: Manifest, manifest: Manifest) -> bool:
     """Whether the apply takes fields from an earlier kubectl command first. Its dry run would keep them."""
-    before, after = (
-        fields_of(*filter(is_entry_of_command, each or ())) for each in (entries_of(live), entries_before_apply(live, manifest))
-    )
+    before = fields_of(*filter(is_entry_of_command, entries_of(live)))
+    after = fields_of(*filter(is_entry_of_command, entries_before_apply(live, manifest) or ()))
     return bool(after - before)
 
 

@@ -38,7 +38,9 @@ def is_recorded(key: Key, parent: Parent, found: Objects) -> bool:
     if split_name(key.name)[0] not in names:
         return False
     root = found.get(root_binding(key))
-    return not is_elsewhere(key) or root is None or not has_list(root) or key.namespace in listed_namespaces(root)
+    if is_elsewhere(key) and root is not None and has_list(root):  # a team could have created an object with this name
+        return key.namespace in listed_namespaces(root)
+    return True
 
 
 def role_of(key: Key, binding: Manifest) -> Key:
@@ -60,34 +62,36 @@ def grants_of(objects: Objects) -> Grants:
     return grants
 
 
-def gained(before: Objects, after: Objects) -> Grants:
+def gained_permissions(before: Objects, after: Objects) -> Grants:
     """The permissions that only `after` grants."""
     known = grants_of(before)
-    return {
-        holder: added
-        for holder, permissions in grants_of(after).items()
-        if (added := {each for each in permissions if not each.is_among(known.get(holder, ()))})
-    }
+    added: Grants = {}
+    for holder, permissions in grants_of(after).items():
+        if new := {permission for permission in permissions if not permission.is_among(known.get(holder, ()))}:
+            added[holder] = new
+    return added
 
 
 def interim_roles(live: Objects, wanted: Objects) -> dict[Key, Manifest]:
     """The wanted objects until the parents are Ready. A root binding still lists the old roles, which keeps them."""
-    return {
-        key: listing(manifest, [*_kept(live, manifest), *wanted]) if has_list(manifest) else widened(live.get(key), manifest)
-        for key, manifest in wanted.items()
-    }
+    interim = {}
+    for key, manifest in wanted.items():
+        if has_list(manifest):
+            interim[key] = listing(manifest, [*_keys_to_keep(live, manifest), *wanted])
+        else:
+            interim[key] = with_old_rules(live.get(key), manifest)
+    return interim
 
 
-def _kept(live: Objects, root: Manifest) -> list[Key]:
+def _keys_to_keep(live: Objects, root: Manifest) -> list[Key]:
     """The current objects without those of a former ServiceAccount, which a tenant could keep by making the parent fail."""
-    former = {
-        (key.namespace, key.name) for key, each in live.items() if each.get("subjects", root["subjects"]) != root["subjects"]
-    }
+    subjects = root["subjects"]
+    former = {(key.namespace, key.name) for key, manifest in live.items() if manifest.get("subjects", subjects) != subjects}
     current = (key for key in live if not is_edited_away(key, live))
     return [key for key in current if (key.namespace, key.name) not in former]  # a role and its binding share their entry
 
 
-def widened(live: Manifest | None, wanted: Manifest) -> Manifest:
+def with_old_rules(live: Manifest | None, wanted: Manifest) -> Manifest:
     """A role that also keeps its old rules, which the parent needs until it has applied its new spec."""
     if live is None or "rules" not in wanted:
         return wanted

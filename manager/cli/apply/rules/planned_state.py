@@ -20,30 +20,37 @@ def check_as_planned(key: Key, planned: Manifest | None, live: Manifest | None, 
     before, after = _state(planned), _state(live)
     if before == after:
         return
-    if applied and planned and live and before and after and _effect(planned, applied) == _effect(live, applied):
+    if planned is None or before is None:
+        event = "been created"
+    elif live is None or after is None:
+        event = "been deleted"
+    elif applied and _effect(planned, applied) == _effect(live, applied):
         return
-    event = "been created" if before is None else "been deleted" if after is None else "changed"
+    else:
+        event = "changed"
     raise Blocked(Reason.STALE, f"{key} has {event} since the plan was made")
 
 
 def _effect(live: Manifest, applied: Manifest) -> tuple[str, list[object]]:
+    """The UID of an object, and what the apply would change in it."""
     before, after = _state(live) or {}, _state(after_apply(live, applied)) or {}
     if applied.get("aggregationRule"):  # a controller writes these rules, also because of this command's other writes
         before, after = before | {"rules": None}, after | {"rules": None}
-    return live["metadata"]["uid"], list(_replaced(before, after, ()))
+    return live["metadata"]["uid"], list(_differences(before, after, ()))
 
 
-def _replaced(before: Any, after: Any, path: tuple[str, ...]) -> Iterator[object]:
+def _differences(before: Any, after: Any, path: tuple[str, ...]) -> Iterator[object]:
     """The values that differ, with their paths. A path has no position in a list, which another client's entry would shift."""
     if before == after:
         return
     if isinstance(before, dict) and isinstance(after, dict):
         for name in sorted(before.keys() | after.keys()):
-            yield from _replaced(before.get(name), after.get(name), (*path, name))
+            yield from _differences(before.get(name), after.get(name), (*path, name))
     elif isinstance(before, list) and isinstance(after, list):
-        old, new = [each for each in before if each not in after], [each for each in after if each not in before]
-        for one, other in zip_longest(old or [None], new):
-            yield from _replaced(one, other, path)
+        old = [entry for entry in before if entry not in after]
+        new = [entry for entry in after if entry not in before]
+        for old_entry, new_entry in zip_longest(old or [None], new):
+            yield from _differences(old_entry, new_entry, path)
         if not old and not new:  # only their order differs
             yield path, before, after
     else:
@@ -51,6 +58,7 @@ def _replaced(before: Any, after: Any, path: tuple[str, ...]) -> Iterator[object
 
 
 def _state(manifest: Manifest | None) -> Manifest | None:
+    """An object without the parts that controllers write. None if it is absent or being deleted."""
     if manifest is None or terminating(manifest):
         return None
     metadata = manifest["metadata"]

@@ -51,19 +51,23 @@ def outcome_of(parent: Parent) -> Outcome:
         return Outcome(State.UNOBSERVED)
 
     reason, message = ready.get("reason"), ready.get("message", "")
-    conditions = {each["type"]: each.get("message", "") for each in parent.status["conditions"] if each["status"] == "True"}
-    if blocked := conditions.get(Reason.PRUNE_BLOCKED):
+    true_conditions = (condition for condition in parent.status["conditions"] if condition["status"] == "True")
+    messages = {condition["type"]: condition.get("message", "") for condition in true_conditions}
+    if blocked := messages.get(Reason.PRUNE_BLOCKED):
         return Outcome(State.NEEDS_USER, message if blocked in message else f"{message}; {blocked}", needs_confirmation=True)
+
     progress = Progress.of(parent.status)
     if ready["status"] == "True":
         has_newer_sources = has_rollout and progress.backlog.superseded
         if parent.deleting or has_newer_sources:
             return Outcome(State.WORKING)
         return CORDONED if parent.cordoned else Outcome(State.READY, message)
+
     if reason == Reason.CORDONED or (has_rollout and user_step(progress, parent)):
         return Outcome(State.NEEDS_USER, message)
     if reason == Reason.DEPENDENCY_NOT_READY:
         return Outcome(State.DEPENDENT, message)
+    # A rollout that still progresses has tolerated its failures so far.
     is_tolerated = has_rollout and progress.phase is Phase.PROGRESSING and reason in (Reason.FAILED, Reason.UNHEALTHY)
     if ready["status"] == "Unknown" or is_tolerated or reason in (Reason.UNAVAILABLE, Reason.DELETING, Reason.PROGRESSING):
         return Outcome(State.WORKING, message)
@@ -72,7 +76,8 @@ def outcome_of(parent: Parent) -> Outcome:
 
 def cordoned_outcome(parent: Parent) -> Outcome:
     """The outcome of a cordoned parent, after the result of its comparison."""
-    drift = [each["message"] for each in parent.status.get("conditions") or () if each["type"] == Reason.DRIFTED]
+    conditions = parent.status.get("conditions") or ()
+    drift = [condition["message"] for condition in conditions if condition["type"] == Reason.DRIFTED]
     return Outcome(CORDONED.state, "; ".join([*drift, CORDONED.message]))
 
 

@@ -126,7 +126,7 @@ def offer(
       2  wrong usage
     """
     from copyhold.manager.cli.apply.export import has_kubeconfig
-    from copyhold.manager.cli.apply.inputs import namespace_of, opened
+    from copyhold.manager.cli.apply.inputs import namespace_of, open_session
     from copyhold.manager.cli.copy.options import namespace_selector
     from copyhold.manager.cli.permit.offer.rules.offer_edit import Incomplete, OfferFlags, new_offer
     from copyhold.manager.cli.permit.offer.steps import export_offer, offer_role
@@ -150,7 +150,7 @@ def offer(
                 new_offer(flags, namespace_of(options))  # no live offer can complete the flags
             if export and not has_cluster:
                 return await export_offer(flags, options)
-            async with opened(options) as session:
+            async with open_session(options) as session:
                 return await offer_role(session, flags, options, replaces=replace, exports=export)
         except Incomplete as problem:
             raise click.UsageError(str(problem)) from None
