@@ -6,7 +6,7 @@ from typing import Any
 
 import yaml
 
-from copyhold.manager.cli.plan.sources import PlanSources, looking
+from copyhold.manager.cli.plan.sources import PlanSources, open_planner
 from copyhold.manager.cli.shared.connection import in_loop
 from copyhold.manager.client.examples.roles import user_roles
 from copyhold.manager.client.planner.plan import plan
@@ -56,7 +56,7 @@ def planned(kubeconfig: str, parent: Manifest, *files: Manifest, tenants: Tenant
     omissions: list[Omission] = []
 
     async def work() -> PlanReport:
-        async with looking(sources, lambda _text: None, needs_parent=True) as planner:
+        async with open_planner(sources, lambda _text: None, needs_parent=True) as planner:
             return (await plan(replace(planner, omit=omissions.append), [f"{parent['kind']}/{parent['metadata']['name']}"]))[0]
 
     return Planned(in_loop(work()), omissions)

@@ -12,7 +12,7 @@ from copyhold.manager.cli.apply.accounts import check_not_for_teams
 from copyhold.manager.cli.apply.options import Options
 from copyhold.manager.cli.apply.output import warn
 from copyhold.manager.cli.apply.session import Session
-from copyhold.manager.cli.plan.sources import PlanSources, looking
+from copyhold.manager.cli.plan.sources import PlanSources, open_planner
 from copyhold.manager.cli.rbac.roles import rbac
 from copyhold.manager.client.planner.planner import Planner
 from copyhold.manager.common.yaml_writer import to_yaml
@@ -40,7 +40,7 @@ class _NoCluster(PlanSources):
 
 def without_cluster() -> AbstractAsyncContextManager[Planner]:
     """A planner with the default settings, which knows the built-in kinds and no objects."""
-    return looking(_NoCluster(), lambda _text: None)
+    return open_planner(_NoCluster(), lambda _text: None)
 
 
 def has_kubeconfig() -> bool:

@@ -11,7 +11,7 @@ from copyhold.apis.problems import Invalid, Problem
 from copyhold.apis.reasons import Reason
 from copyhold.manager.cli.apply.options import Options
 from copyhold.manager.cli.apply.session import Session
-from copyhold.manager.cli.plan.sources import PlanSources, looking, read_objects, with_custom_namespaces
+from copyhold.manager.cli.plan.sources import PlanSources, open_planner, read_objects, with_custom_namespaces
 from copyhold.manager.cli.rbac.roles import takes
 from copyhold.manager.cli.shared.connection import connect
 from copyhold.manager.cli.shared.outage import server_time, warn_of_outage
@@ -52,7 +52,7 @@ async def open_session(options: Options) -> AsyncIterator[Session]:
     async with connect(options.kubeconfig, options.context, heard=now.heard) as cluster:
         await warn_of_outage(cluster, now)
         with _without_log():
-            async with looking(_sources(options), lambda _text: None) as planner:
+            async with open_planner(_sources(options), lambda _text: None) as planner:
                 yield Session(cluster, planner)
 
 

@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from copyhold.manager.cli.plan.sources import PlanSources, looking, source_options
+from copyhold.manager.cli.plan.options import source_options
+from copyhold.manager.cli.plan.sources import PlanSources, open_planner
 from copyhold.manager.cli.shared.connection import in_loop
 from copyhold.manager.cli.shared.exit_codes import failing_plainly
 from copyhold.manager.cli.shared.terminal import Progress, say
@@ -74,7 +75,7 @@ def explain(place: str, output: str, word: str, field: str, **given: Any) -> int
 
     async def work() -> Explanation:
         with Progress() as progress:
-            async with looking(sources, progress) as planner:
+            async with open_planner(sources, progress) as planner:
                 if not sources.offline:
                     await _warn_of_outage(planner)
                 return await ask(planner, word, place, field)

@@ -19,13 +19,15 @@ _CLAIMS = Resource("", "v1", "PersistentVolumeClaim", "persistentvolumeclaims", 
 async def with_claims(planner: Planner, reports: Sequence[PlanReport]) -> Sequence[PlanReport]:
     """The plans with the claims of each Namespace that they delete."""
     found = await _claims_in(planner, _removed_namespaces(reports))
+    if not found:
+        return reports
 
-    def completed(target: PlannedTarget) -> PlannedTarget:
+    def add_claims(target: PlannedTarget) -> PlannedTarget:
         if target.later:
-            return replace(target, later=completed(target.later))
+            return replace(target, later=add_claims(target.later))
         return replace(target, claims=found[target.decision.key]) if _removes_namespace(target) else target
 
-    return [replace(report, targets=tuple(map(completed, report.targets))) for report in reports] if found else reports
+    return [replace(report, targets=tuple(map(add_claims, report.targets))) for report in reports]
 
 
 async def claims_deleted_by_user(planner: Planner, reports: Sequence[PlanReport]) -> list[Claims]:

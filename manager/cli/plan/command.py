@@ -12,7 +12,8 @@ import click
 
 from copyhold.apis.problems import Invalid, Problem
 from copyhold.apis.reasons import Reason
-from copyhold.manager.cli.plan.sources import PlanSources, files_namespace_option, looking, source_options, validate_option
+from copyhold.manager.cli.plan.options import files_namespace_option, source_options, validate_option
+from copyhold.manager.cli.plan.sources import PlanSources, open_planner
 from copyhold.manager.cli.shared.connection import in_loop
 from copyhold.manager.cli.shared.exit_codes import Strict, failing_plainly
 from copyhold.manager.cli.shared.options import verbose_option
@@ -120,7 +121,6 @@ def _print(document: dict[str, Any], output: str) -> None:
 
 def plan_with_progress(view: PlanSources, names: Sequence[str], omit: Callable[[Omission], None] | None = None) -> Planned:
     """Run `run_plan` in a new event loop, and show the progress on a terminal."""
-
     if path := next((name for name in names if not view.paths and Path(name).exists()), None):
         raise Invalid(Reason.INVALID, f"{path} is a file or a folder: pass it with -f")
 
@@ -135,21 +135,23 @@ async def run_plan(
     view: PlanSources, names: Sequence[str], progress: Callable[[str], None], omit: Callable[[Omission], None] | None = None
 ) -> Planned:
     """The plan of each parent in the files, in the cluster, or in both. Raises problems."""
-    async with looking(view, progress, needs_parent=True) as planner:
+    async with open_planner(view, progress, needs_parent=True) as planner:
         from copyhold.manager.cli.plan.claims import claims_deleted_by_user, with_claims
         from copyhold.manager.cli.plan.effects import only_effects
         from copyhold.manager.cli.plan.order_risks import with_order_risks
         from copyhold.manager.cli.plan.restarts import with_restarts
-        from copyhold.manager.client.planner.plan import plan as make
+        from copyhold.manager.client.planner.plan import plan as plan_all
 
         planner = replace(planner, omit=omit)
-        reports = await with_order_risks(planner, await make(planner, names))
+        reports = await with_order_risks(planner, await plan_all(planner, names))
         if planner.only_renders:
             return Planned(reports)
+
+        # With files on a cluster, the pending work of other parents is left out.
         given = planner.given
         if given is not None and given.keys and not names:
             own = {*given.keys, *(key._replace(namespace="") for key in given.keys)}  # the server ignores a needless namespace
             reports = await only_effects(reports, own, replace(planner, reader=given.before))
-        return Planned(
-            await with_restarts(planner, await with_claims(planner, reports)), await claims_deleted_by_user(planner, reports)
-        )
+
+        completed = await with_restarts(planner, await with_claims(planner, reports))
+        return Planned(completed, await claims_deleted_by_user(planner, reports))

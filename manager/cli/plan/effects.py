@@ -42,7 +42,7 @@ def difference(report: PlanReport, earlier: PlanReport | None) -> PlanReport:
     pending = set(map(_action, earlier.targets))
     failures = set(map(_failure, earlier.problems))
     targets = tuple(target for target in report.targets if not is_settled(target) and _action(target) not in pending)
-    problems = tuple(each for each in report.problems if _failure(each) not in failures)
+    problems = tuple(failure for failure in report.problems if _failure(failure) not in failures)
     notes = tuple(note for note in report.notes if note not in earlier.notes)
     # A blocked parent is named with its cause whenever it has something else to show.
     is_blocked = targets or problems or _text(report.problem) != _text(earlier.problem)
@@ -58,7 +58,7 @@ def difference(report: PlanReport, earlier: PlanReport | None) -> PlanReport:
 
 
 def _action(target: PlannedTarget) -> Hashable:
-    """It is equal in two plans that do the same to an object, at the same time."""
+    """A value that is equal in two plans that do the same to an object, at the same time."""
     desired = target.decision.item.desired
     content = desired.digest if desired and target.count not in ("skipped", "conflict") else ""  # it may be random
     write = target.count, target.reason, content, target.preview.recreated, target.granted, target.revoked

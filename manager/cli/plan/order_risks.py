@@ -23,17 +23,23 @@ from copyhold.policy.wording.lists import some
 async def with_order_risks(planner: Planner, reports: Sequence[PlanReport]) -> Sequence[PlanReport]:
     """The plans of the whole change, with their risks. Raises the problems of reading."""
     given = planner.given
-    if given is None or planner.only_renders or len(given.keys) <= 1 or not any(report.data for report in reports):
+    if given is None or planner.only_renders:
         return reports
+    can_lose_data = len(given.keys) > 1 and any(report.data for report in reports)
+    if not can_lose_data:
+        return reports
+
     changed = await given.changed(planner.reader)
     search = _Search(planner, given.before, changed, reports)
     risks = [await search.risks(report) for report in reports]
     possible = set(in_order(changed, {risk.order for found in risks for risk in found if risk.order}))
 
-    def checked(risk: OrderRisk) -> OrderRisk:
+    def without_impossible_order(risk: OrderRisk) -> OrderRisk:
         return risk if risk.order and risk.order.later <= possible else replace(risk, order=None)
 
-    return [replace(report, risks=tuple(map(checked, found))) for report, found in zip(reports, risks, strict=True)]
+    return [
+        replace(report, risks=tuple(map(without_impossible_order, found))) for report, found in zip(reports, risks, strict=True)
+    ]
 
 
 class _Search:
@@ -43,11 +49,12 @@ class _Search:
         self._planner = planner
         self._before = before
         self._changed = changed
-        self._targets = {report.parent.ref.key: {each.decision.key for each in report.targets} for report in reports}
-        self._deleted = {each.decision.key for report in reports for each in report.targets if _is_given_up(each)}
+        self._targets = {report.parent.ref.key: {target.decision.key for target in report.targets} for report in reports}
+        self._deleted = {target.decision.key for report in reports for target in report.targets if _is_given_up(target)}
         self._scoping = Keys(report.parent.ref.key for report in reports if any(map(_changes_scopes, report.targets)))
 
     async def risks(self, report: PlanReport) -> list[OrderRisk]:
+        """The data that this plan keeps, but that the parent deletes after only some of the writes."""
         kept = report.data - self._deleted
         if not kept:
             return []
@@ -61,18 +68,19 @@ class _Search:
         return [OrderRisk(key, states[0], safe_order(steps, states, delayed)) for key, states in sorted(unsafe.items())]
 
     def _steps(self, report: PlanReport) -> list[Keys]:
-        """The objects that have the same role for a parent are one step, so that many files need few plans."""
-        items = (each.decision.item for each in report.targets if each.decision.key in report.data)
-        left = {
-            each.record.tenant for each in items if each.record and each.desired and each.desired.tenant != each.record.tenant
-        }
+        """Group the changed objects by their role for a parent. Each group is one step, so that many files need few plans."""
+        former_tenants = set()
+        for target in report.targets:
+            record, desired = target.decision.item.record, target.decision.item.desired
+            if target.decision.key in report.data and record and desired and desired.tenant != record.tenant:
+                former_tenants.add(record.tenant)
         template = report.parent.template
 
         def role(key: Key) -> Key | str:
             if key in (report.parent.ref.key, template and template.key):
                 return key
             if key[:2] in TENANCY:
-                return key if key.kind == "Tenant" and key.name in left else key.kind
+                return key if key.kind == "Tenant" and key.name in former_tenants else key.kind
             if not report.data.isdisjoint(self._targets.get(key, ())):
                 return "next_owner"
             return "scoping" if key in self._scoping else "other"
@@ -83,16 +91,17 @@ class _Search:
         return [Keys(step) for step in steps.values()]
 
     async def _deletions(self, parent: Parent, written: Keys) -> set[Key]:
+        """The data that is deleted while only the `written` objects have changed."""
         reader = PartialChange(self._before, self._planner.reader, self._changed - written)
-        planner = replace(self._planner, reader=reader, preview=_accepted, progress=lambda _text: None)
+        planner = replace(self._planner, reader=reader, preview=_assume_success, progress=lambda _text: None)
         cache = await gather(reader, planner.settings, planner.omit)
-        parents = [each for each in cache.parents.values() if each.uid == parent.uid or each.ref.key in self._scoping]
+        parents = [other for other in cache.parents.values() if other.uid == parent.uid or other.ref.key in self._scoping]
         reports = await plan_parents(planner, cache, parents)
-        return {each.decision.key for report in reports for each in report.targets if _is_lost(each)}
+        return {target.decision.key for report in reports for target in report.targets if _is_lost(target)}
 
 
-async def _accepted(decision: Decision, owner: Owner) -> Preview:
-    """No dry run is needed, because a refused write could only delay a deletion."""
+async def _assume_success(decision: Decision, owner: Owner) -> Preview:
+    """Assume that the write succeeds. No dry run is needed, because a refused write could only delay a deletion."""
     return preview_of(decision, owner, None)
 
 
@@ -101,7 +110,8 @@ def _changes_scopes(target: PlannedTarget) -> bool:
 
 
 def _is_lost(target: PlannedTarget) -> bool:
-    """A wave can start at any time. The delete budget does not stop the first deletions of a step with many objects."""
+    """Whether the controller may delete the data of a target before the next write."""
+    # A wave can start at any time. The delete budget does not stop the first deletions of a step with many objects.
     if target.reason == Reason.PRUNE_BLOCKED:
         return target.outcome.deletes_data and all(wait == CONFIRMATION or wait.is_rollout for wait in target.waits)
     return target.deletes_data and not target.is_indefinite

@@ -7,23 +7,14 @@ from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
-from functools import wraps
 from importlib import import_module
-from typing import TYPE_CHECKING, Any, NamedTuple
-
-import click
+from typing import TYPE_CHECKING, NamedTuple
 
 from copyhold.apis.problems import Invalid
 from copyhold.apis.reasons import Reason
-from copyhold.manager.cli.shared.connection import cluster_options, connect, impersonation
-from copyhold.manager.cli.shared.controller_options import with_settings
-from copyhold.manager.cli.shared.exit_codes import Misused
-from copyhold.manager.cli.shared.family_options import chart_addresses_option, helm_option
-from copyhold.manager.cli.shared.options import FILE, file_options
+from copyhold.manager.cli.shared.connection import connect
 from copyhold.manager.cli.shared.terminal import say
-from copyhold.manager.common.frontends import plain
 from copyhold.manager.render.wire import WorkerLimits
-from copyhold.policy.defaults import IMPERSONATION
 
 if TYPE_CHECKING:
     from copyhold.manager.client.planner.plan import Planner
@@ -34,65 +25,6 @@ if TYPE_CHECKING:
     from copyhold.policy.chart_values import ChartValues
     from copyhold.policy.settings import ControllerSettings
     from copyhold.policy.tenancy import TenantSource
-
-files_option = file_options(
-    "With a cluster, the objects in the files, including sources and items, count as if they were applied."
-)
-files_namespace_option = click.option(
-    "-n",
-    "--namespace",
-    "files_namespace",
-    default="",
-    metavar="NAMESPACE",
-    help="The namespace of the objects in the files that name none. As in kubectl, an object in another namespace is an error. "
-    "Default: the namespace of the kubeconfig context, or `default`.",
-)
-validate_option = click.option(
-    "--validate/--no-validate",
-    default=True,
-    show_default=True,
-    help="Without a cluster, check the rendered objects against the built-in schemas and the CRDs in the files.",
-)
-
-_values_option = click.option(
-    "--values",
-    "values_file",
-    type=FILE,
-    metavar="FILE",
-    help="A file of values for Copyhold's Helm chart, from which the controller's settings are taken. An omitted value has the "
-    "chart's default. Default: the settings that the controller has published in the cluster.",
-)
-
-_PLACES = ("paths", "kubeconfig", "context")
-
-
-def source_options(command: Callable[..., None]) -> Callable[..., None]:
-    """Add the options from which a `PlanSources` is built."""
-
-    @wraps(command)
-    def checked(controller: ControllerSettings, values_file: str | None, **given: Any) -> None:
-        if impersonation()[0] is not None and PlanSources(**{name: given[name] for name in _PLACES}).offline:
-            raise Misused("--as needs a cluster, but -f alone reads none: add --context")
-        if values_file == "-" and "-" in given["paths"]:
-            raise Misused("--values and -f cannot both read standard input: name a file for one of them")
-        values = None if values_file is None else _read_values(values_file)
-        command(controller=controller.with_defaults(impersonation=IMPERSONATION), values=values, **given)
-
-    decorated: Callable[..., None] = with_settings(assumed=True)(checked)
-    for option in reversed((files_option, cluster_options, _values_option, helm_option, chart_addresses_option)):
-        decorated = option(decorated)
-    return decorated
-
-
-def _read_values(path: str) -> ValuesFile:
-    from copyhold.manager.dryrun.files import name_of, parse_one, read_text
-    from copyhold.policy.chart_values import chart_values
-
-    try:
-        text = read_text(path).removeprefix("USER-SUPPLIED VALUES:")  # the first line of `helm get values`
-        return ValuesFile(path, chart_values(name_of(path), parse_one(name_of(path), text)))
-    except Invalid as problem:
-        raise Misused(f"--values: {plain(str(problem))}") from problem
 
 
 def _assumed_settings() -> ControllerSettings:
@@ -160,8 +92,10 @@ class PlanSources:
 
 
 @asynccontextmanager
-async def looking(view: PlanSources, progress: Callable[[str], None], *, needs_parent: bool = False) -> AsyncIterator[Planner]:
-    """A planner for the files, the cluster, or both. Raises problems."""
+async def open_planner(
+    view: PlanSources, progress: Callable[[str], None], *, needs_parent: bool = False
+) -> AsyncIterator[Planner]:
+    """Open a planner for the files, the cluster, or both. Raises problems."""
     import asyncio
 
     from copyhold.manager.render.pool import Renderer
@@ -201,25 +135,34 @@ async def _planner(
     from copyhold.manager.render.helm.charts import Charts
     from copyhold.manager.stakater.generated.store import RenderingStore
 
-    folder, settings = Folder(found), view.settings
+    folder = Folder(found)
+    settings = view.settings
     now = datetime.now(UTC)
+
     reader: ClusterReader
     preview: Previewer
     capabilities = renderings = listed = None
     if cluster is None:
-        reader, schemas = folder, Schemas(openapi(folder))
+        reader = folder
+        schemas = Schemas(openapi(folder))
         preview = no_preview if view.render_only else OfflinePreview(folder)
-        preview = Validating(folder, preview) if view.validate else preview
+        if view.validate:
+            preview = Validating(folder, preview)
     else:
         listed = ListedTargets(cluster)
-        reader, schemas = Overlay(cluster, folder, listed), Schemas(cluster.get_raw, fallback=Schemas(openapi(folder)))
+        reader = Overlay(cluster, folder, listed)
+        schemas = Schemas(cluster.get_raw, fallback=Schemas(openapi(folder)))
         preview = no_preview if view.render_only else DryRun(cluster, listed=listed)
         capabilities = CapabilityReader(cluster)
         renderings = RenderingStore(cluster, settings.namespace)
         if found:
-            check_enabled(found, {(each.group, each.kind) for each in await cluster.served()})
+            check_enabled(found, {(resource.group, resource.kind) for resource in await cluster.served()})
+
     reader = await without_objects(reader, view.deleted, view.files_namespace, now)
-    keys = {*folder.written, *(reader.keys if isinstance(reader, Deletions) else ())}
+    changed = set(folder.written)
+    if isinstance(reader, Deletions):
+        changed.update(reader.keys)
+
     charts = Charts.of(settings)
     stack.push_async_callback(charts.close)
     names = parent_names(found) if view.render_only else ()
@@ -234,7 +177,7 @@ async def _planner(
         default_names=names,
         capabilities=capabilities,
         renderings=renderings,
-        given=None if cluster is None else GivenObjects(keys, Overlay(cluster, Folder(), listed)),
+        given=None if cluster is None else GivenObjects(changed, Overlay(cluster, Folder(), listed)),
         listed=listed,
         rbac_options=view.places,
     )
@@ -247,11 +190,9 @@ def read_objects(view: PlanSources, *, needs_parent: bool) -> list[Found]:
         check_namespace,
         check_served,
         copyhold_objects,
-        offline_notes,
     )
     from copyhold.manager.dryrun.files import name_of
     from copyhold.manager.dryrun.manifests import helm_hook_warnings, read
-    from copyhold.manager.dryrun.overlay import is_encrypted
 
     found = read(view.paths)
     check_served(found)
@@ -260,23 +201,35 @@ def read_objects(view: PlanSources, *, needs_parent: bool) -> list[Found]:
         say(f"copyhold: warning: {warning}")
     if not needs_parent:
         return found
+
     if view.files_namespace:
         check_namespace(found, view.files_namespace)
     check_fields(found)
-    names = ", ".join(map(name_of, view.paths))
     parents = [(item, kind) for item, kind in copyhold_objects(found) if kind.is_parent]
     if view.offline and not parents:
+        names = ", ".join(map(name_of, view.paths))
         fix = "add a GlobalTenantResource, TenantResource or Template instance with -f, or use --context to read a cluster"
         raise Invalid(Reason.INVALID, f"{names}: contains no parent: {fix}")
+
     for item, kind in parents:
         if kind.traits.temporary:
             why = "a permit is rendered when it is requested: review it with `copyhold permit show`"
             say(f"copyhold: note: {kind.title(item.manifest)} is left out, because {why}")
-    for note in offline_notes(found) if view.offline else ():
-        say(f"copyhold: note: {note}")
-    for item in (item for item in found if not view.offline and is_encrypted(item.manifest)):
-        say(f"copyhold: note: {item.where}: SOPS has encrypted the object, so it is ignored: decrypt it to plan its changes")
+    _note_ignored_objects(found, offline=view.offline)
     return found
+
+
+def _note_ignored_objects(found: list[Found], *, offline: bool) -> None:
+    from copyhold.manager.client.planner.inputs import offline_notes
+    from copyhold.manager.dryrun.overlay import is_encrypted
+
+    if offline:
+        for note in offline_notes(found):
+            say(f"copyhold: note: {note}")
+        return
+    for item in found:
+        if is_encrypted(item.manifest):
+            say(f"copyhold: note: {item.where}: SOPS has encrypted the object, so it is ignored: decrypt it to plan its changes")
 
 
 async def with_custom_namespaces(found: list[Found], view: PlanSources, cluster: ClusterReader, *, strict: bool) -> list[Found]:
@@ -320,7 +273,9 @@ async def _check_permit_templates(found: Sequence[Found], renderer: Renderer) ->
     from copyhold.manager.permits.validation.template import KINDS, judge
 
     errors = []
-    for item in (item for item, kind in copyhold_objects(found) if kind in KINDS.values()):
+    for item, kind in copyhold_objects(found):
+        if kind not in KINDS.values():
+            continue
         try:
             await judge(item.manifest, renderer.check)
         except Invalid as problem:

@@ -10,13 +10,8 @@ import click
 
 from copyhold.apis.problems import Invalid
 from copyhold.apis.reasons import Reason
-from copyhold.manager.cli.plan.sources import (
-    PlanSources,
-    files_namespace_option,
-    read_objects,
-    source_options,
-    with_custom_namespaces,
-)
+from copyhold.manager.cli.plan.options import files_namespace_option, source_options
+from copyhold.manager.cli.plan.sources import PlanSources, read_objects, with_custom_namespaces
 from copyhold.manager.cli.shared.connection import connect, in_loop
 from copyhold.manager.cli.shared.exit_codes import failing_plainly
 from copyhold.manager.cli.shared.options import account

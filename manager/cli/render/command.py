@@ -6,7 +6,8 @@ from typing import Any
 import click
 
 from copyhold.manager.cli.plan.command import plan_with_progress
-from copyhold.manager.cli.plan.sources import PlanSources, files_namespace_option, source_options, validate_option
+from copyhold.manager.cli.plan.options import files_namespace_option, source_options, validate_option
+from copyhold.manager.cli.plan.sources import PlanSources
 from copyhold.manager.cli.shared.exit_codes import failing_plainly
 from copyhold.manager.cli.shared.terminal import say
 from copyhold.manager.common.frontends import plain

@@ -30,11 +30,12 @@ def shortened(names: Sequence[str]) -> str:
 
 def grouped(entries: Sequence[Entry], *, verbose: bool, names_all: bool = False) -> Iterator[PlanLine]:
     """The lines of the entries. A group has the place of its first object. With `names_all`, no name is left out."""
-    for members in [[entry] for entry in entries] if verbose else _groups(entries):
+    groups = [[entry] for entry in entries] if verbose else _groups(entries)
+    for members in groups:
         if len(members) == 1:
             yield from members[0].lines(str(members[0].key))
             continue
-        subject, names = _described([member.key for member in members])
+        subject, names = _subject_and_names([member.key for member in members])
         first, *details = members[0].lines(subject)
         yield first
         lists = wrap(", ".join(names), WIDTH, break_long_words=False, break_on_hyphens=False) if names_all else [shortened(names)]
@@ -43,7 +44,7 @@ def grouped(entries: Sequence[Entry], *, verbose: bool, names_all: bool = False)
 
 
 def _groups(entries: Sequence[Entry]) -> list[list[Entry]]:
-    """Equal objects of one name form a group first. The remaining ones are then grouped by their kind."""
+    """Group the entries with equal lines. Those of one name form a group first. The remaining ones are then grouped by their kind."""
     texts = [tuple(entry.lines("")) for entry in entries]
     groups: list[list[int]] = []
     left = list(range(len(entries)))
@@ -54,10 +55,12 @@ def _groups(entries: Sequence[Entry]) -> list[list[Entry]]:
             equal.setdefault((key.group, key.kind, key.name if by_name else "", texts[number]), []).append(number)
         groups += [numbers for numbers in equal.values() if len(numbers) >= MIN_GROUP]
         left = sorted(number for numbers in equal.values() if len(numbers) < MIN_GROUP for number in numbers)
-    return [[entries[number] for number in numbers] for numbers in sorted([*groups, *([number] for number in left)])]
+
+    groups += [[number] for number in left]
+    return [[entries[number] for number in numbers] for numbers in sorted(groups)]
 
 
-def _described(keys: Sequence[Key]) -> tuple[str, list[str]]:
+def _subject_and_names(keys: Sequence[Key]) -> tuple[str, list[str]]:
     """The words for all objects, and the names that tell them apart."""
     first = keys[0]
     if all(key.name == first.name and key.namespace for key in keys):

@@ -28,7 +28,7 @@ def highlights(
     targets = [(report.parent, target) for report in reports for target in report.targets]
     risks = [_risk_line(report.parent, risk) for report in reports for risk in report.risks]
     deletions = [_entry(parent, target) for parent, target in targets if target.outcome.deletes_data]
-    by_user = [line for each in claims for line in _namespace_lines(each)]
+    by_user = [line for in_namespace in claims for line in _namespace_lines(in_namespace)]
     access = [_entry(parent, target) for parent, target in targets if _changes_access(target)]
     data = [*risks, *by_user, *grouped(deletions, verbose=verbose, names_all=True)]
     sections = {
@@ -67,7 +67,7 @@ def _target_lines(parent: Parent, target: PlannedTarget, subject: str) -> Iterat
     text = f"{subject}{when(target)}, by {parent}"
     if changes := subject_changes(target):
         text += f": {'; '.join(changes)}"
-    if role := next((each for each in final.preview.changes if each.path == ".roleRef.name" and each.after), None):
+    if role := next((change for change in final.preview.changes if change.path == ".roleRef.name" and change.after), None):
         text += f"; the role changes from {role.before} to {role.after}"
     yield row(final.count if fails(final) else verb, text, "bold red" if final.deletes_data else STYLES[final.verb])
     yield from claim_lines(final.claims)

@@ -58,7 +58,9 @@ def is_written(target: PlannedTarget) -> bool:
 
 def subject_changes(target: PlannedTarget) -> list[str]:
     """The subjects that a binding loses and gains. "now" marks a change that happens although the write waits or fails."""
-    now = "" if is_written(target) else " with its wave" if target.rollout_waits else " now"
+    now = ""
+    if not is_written(target):
+        now = " with its wave" if target.rollout_waits else " now"
     final = target.outcome
     changes = []
     for verb, first, last in (("revokes", revoked(target), revoked(final)), ("grants", granted(target), granted(final))):
@@ -112,12 +114,12 @@ def _change_lines(target: PlannedTarget) -> Iterator[PlanLine]:
         yield row("", "only Copyhold's labels and annotations change", style)
     for path, manager in sorted(preview.taken.items()):
         yield row("", f"{path} {'is taken over from' if target.force else 'is owned by'} field manager {manager}", style)
-    yield from (row("", text, style) for text in _released(preview))
+    yield from (row("", text, style) for text in _release_notes(preview))
     if preview.falls and target.decision.source.policy.force:
         yield row("", "values that `force` has overwritten are not restored", style)
 
 
-def _released(preview: Preview) -> Iterator[str]:
+def _release_notes(preview: Preview) -> Iterator[str]:
     """What becomes of the fields that only this parent owns."""
     for path in preview.stays:
         yield f"{path} keeps this parent's value"

@@ -113,9 +113,9 @@ def total(reports: Sequence[PlanReport], omissions: Sequence[Omission], claims: 
     if bindings := sum(bool(target.granted or target.revoked) and not is_written(target) for target in targets):
         parts.append(f"access changes in {counted(bindings, 'binding')}")
     contents = [*claims, *filter(None, (target.outcome.claims for target in targets))]
-    if lost := sum(len(each.names) for each in contents):
+    if lost := sum(len(content.names) for content in contents):
         parts.append(f"{counted(lost, 'claim')} deleted with a namespace")
-    if unknown := sum(bool(each.unknown) for each in contents):
+    if unknown := sum(bool(content.unknown) for content in contents):
         parts.append(f"unknown claims in {counted(unknown, 'deleted namespace')}")
     if risks := sum(len(report.risks) for report in reports):
         parts.append(f"{risks} at risk")
