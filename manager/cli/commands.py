@@ -4,10 +4,6 @@ An error is one line on stderr that includes the fix; `copyhold --debug COMMAND`
 `plan`, where 2 means that there are changes, and when no command is recognized, every error exits with 1.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 import click
 
 from copyhold.manager.cli.apply.command import apply
@@ -35,9 +31,6 @@ from copyhold.manager.cli.status.command import status
 from copyhold.manager.cli.test.command import test
 from copyhold.manager.cli.uninstall.command import uninstall
 from copyhold.manager.cli.up.command import up
-
-if TYPE_CHECKING:
-    pass
 
 
 def own_version() -> str:

@@ -1,8 +1,6 @@
 """The arguments and the help text of `copyhold apply`."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import click
 
@@ -16,9 +14,6 @@ from copyhold.manager.cli.apply.options import (
 )
 from copyhold.manager.cli.shared.connection import in_loop
 from copyhold.manager.cli.shared.exit_codes import failing_plainly
-
-if TYPE_CHECKING:
-    pass
 
 
 @click.command()

@@ -7,7 +7,7 @@ from copyhold.apis.intent import Family, Group, Identity, Query
 from copyhold.apis.kind import Kind, Parent, find
 from copyhold.apis.meta import Key, Manifest
 from copyhold.apis.values import value_class
-from copyhold.manager.cli.render import manifests as rendered
+from copyhold.manager.cli.render.manifests import errors as render_errors
 from copyhold.manager.client.planner.plan_report import PlanReport
 from copyhold.manager.client.planner.planner import Planner
 from copyhold.manager.dryrun.folder import Folder
@@ -116,7 +116,7 @@ def _for_any_unit(manifest: Manifest, units: set[str]) -> Manifest:
 
 
 def _warnings(report: PlanReport, readers: set[Identity]) -> Iterator[str]:
-    for error in rendered.errors([report]):
+    for error in render_errors([report]):
         yield f"is not fully rendered, so permissions may be missing: {error.removeprefix(f'{report.parent}: ')}"
     if not report.targets and report.problem is None and not report.problems:
         yield "renders no object, so its targets are unknown: add a Namespace that it selects to the files, or use --context"

@@ -43,24 +43,26 @@ def render(output: str, show_secrets: bool, names: tuple[str, ...], **given: Any
       1  an error, or there is nothing to render for
       2  wrong usage
     """
-    from copyhold.manager.cli.render import manifests as rendered
+    from copyhold.manager.cli.render import manifests
     from copyhold.manager.common.yaml_writer import to_yaml
 
     sources = PlanSources(render_only=True, **given)
     reports = plan_with_progress(sources, names).reports
-    errors = list(rendered.errors(reports))
+    errors = list(manifests.errors(reports))
     if reports and not errors and not any(report.targets for report in reports):
         where = "add the Tenants and Namespaces to the files, or use --context" if sources.offline else "check the selectors"
         errors.append(f"nothing was rendered: {where}")
-    for line in (*(f"note: {note}" for note in rendered.notes(reports)), *errors):
+    for line in (*(f"note: {note}" for note in manifests.notes(reports)), *errors):
         say(f"copyhold: {line}")
     if errors:
         return 1
-    found = list(rendered.manifests(reports, show_secrets=show_secrets))
+    found = list(manifests.manifests(reports, show_secrets=show_secrets))
     if output == "json":
         click.echo(json.dumps({"apiVersion": "v1", "kind": "List", "items": [each.manifest for each in found]}, indent=2))
     else:
         click.echo("".join(f"---\n# Source: {plain(each.source)}\n{to_yaml(each.manifest)}" for each in found), nl=False)
     if any(each.hidden for each in found):
-        say(f"copyhold: note: values from Secrets are shown as {rendered.HIDDEN}: add --show-secrets before you apply the output")
+        say(
+            f"copyhold: note: values from Secrets are shown as {manifests.HIDDEN}: add --show-secrets before you apply the output"
+        )
     return 0

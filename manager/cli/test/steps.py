@@ -1,4 +1,4 @@
-"""The command `copyhold test`: runs example folders and reports the results on a terminal, to a pipe or as JUnit XML."""
+"""The steps of `copyhold test`: run example folders, and report the results on a terminal, to a pipe or as JUnit XML."""
 
 from collections.abc import Sequence
 from pathlib import Path

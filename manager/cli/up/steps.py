@@ -1,4 +1,4 @@
-"""The command `copyhold up`: runs an embedded cluster."""
+"""The steps of `copyhold up`: start an embedded cluster and its console, and run until a signal."""
 
 import os
 import shlex

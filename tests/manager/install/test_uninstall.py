@@ -12,7 +12,7 @@ from copyhold.apis.kind import NATIVE, Parent, kinds
 from copyhold.apis.meta import Manifest
 from copyhold.apis.reasons import Reason
 from copyhold.manager.admission.sync import keep as keep_policies
-from copyhold.manager.cli.uninstall import steps as uninstall
+from copyhold.manager.cli.uninstall import steps as uninstall_steps
 from copyhold.manager.cli.uninstall.steps import Only, UninstallFailure, alive, farewell
 from copyhold.manager.client.leftovers.unlock import whoami
 from copyhold.manager.kube.client import ApiCluster
@@ -62,7 +62,7 @@ def test_controller_of_another_api_group_does_not_block_the_uninstall(server: Ac
 
     def running(*families: Family) -> list[str]:
         asked = frozenset(families) or NATIVE
-        return within(server, lambda cluster: uninstall.managers(cluster, stage.home, datetime.now(UTC), asked))
+        return within(server, lambda cluster: uninstall_steps.managers(cluster, stage.home, datetime.now(UTC), asked))
 
     assert running() == running(Family.V1) == running(Family.V2, Family.LEGACY) == ["pod-1"]
     assert running(Family.V2) == []
@@ -103,7 +103,7 @@ def test_controller_is_scaled_to_zero_and_waited_for(server: Access, stage: Stag
         assert stage.read(manager)["spec"]["replicas"] == 0
         stage.api.delete(shard).expect(200, 404)
 
-    within(server, lambda cluster: uninstall.stop(cluster, stage.home, "manager", tell, 30))
+    within(server, lambda cluster: uninstall_steps.stop(cluster, stage.home, "manager", tell, 30))
     assert told == ["waiting for the controller to stop: 0 replicas, Leases of pod-1"]
 
 
@@ -119,7 +119,7 @@ def test_remaining_replicas_are_waited_for(server: Access, stage: Stage) -> None
         told.append(text)
         stage.api.merge_patch(manager, {"status": {"replicas": 0}}, subresource="status").expect(200)
 
-    within(server, lambda cluster: uninstall.stop(cluster, stage.home, "manager", tell, 30))
+    within(server, lambda cluster: uninstall_steps.stop(cluster, stage.home, "manager", tell, 30))
     assert told == ["waiting for the controller to stop: 1 replicas, Leases of none"]
 
 
@@ -127,13 +127,13 @@ def test_remaining_replicas_are_waited_for(server: Access, stage: Stage) -> None
 def test_wait_for_a_controller_that_does_not_stop_times_out(server: Access, stage: Stage) -> None:
     deployment(stage, "manager")
     held(stage, "pod-1")
-    within(server, lambda cluster: uninstall.stop(cluster, stage.home, "manager", lambda _text: None, 0.5))
-    assert within(server, lambda cluster: uninstall.managers(cluster, stage.home, datetime.now(UTC))) == ["pod-1"]
+    within(server, lambda cluster: uninstall_steps.stop(cluster, stage.home, "manager", lambda _text: None, 0.5))
+    assert within(server, lambda cluster: uninstall_steps.managers(cluster, stage.home, datetime.now(UTC))) == ["pod-1"]
 
 
 @pytest.mark.e2e
 def test_missing_deployment_counts_as_stopped(server: Access, stage: Stage) -> None:
-    within(server, lambda cluster: uninstall.stop(cluster, stage.home, "manager", lambda _text: None, 30))
+    within(server, lambda cluster: uninstall_steps.stop(cluster, stage.home, "manager", lambda _text: None, 30))
 
 
 # On a real server that other tests share, so only the parents of the stage are affected.
@@ -148,7 +148,7 @@ def keep(server: Access, stage: Stage, tell: Callable[[str], None] = lambda _tex
     """Drain the parents of this stage and keep their targets."""
 
     async def work(cluster: ApiCluster) -> list[UninstallFailure]:
-        return await uninstall.keep(cluster, await whoami(cluster), of(stage), tell)
+        return await uninstall_steps.keep(cluster, await whoami(cluster), of(stage), tell)
 
     return within(server, work)
 
@@ -212,7 +212,9 @@ def test_metadata_shared_with_a_remaining_parent_stays(server: Access, stage: St
     one, two = distributed(stage, "one", "two")
 
     async def work(cluster: ApiCluster) -> list[UninstallFailure]:
-        return await uninstall.keep(cluster, await whoami(cluster), lambda parent: parent.uid == one["metadata"]["uid"], print)
+        return await uninstall_steps.keep(
+            cluster, await whoami(cluster), lambda parent: parent.uid == one["metadata"]["uid"], print
+        )
 
     assert within(server, work) == []
     left = marks(stage.read(config_map("theirs", namespace=stage.home)))
@@ -236,7 +238,7 @@ def test_remove_waits_until_the_controller_has_cleaned_up(server: Access, stage:
     parents = distributed(stage, "one")
     with stage.stopped_manager():
         told: list[str] = []
-        left = within(server, lambda cluster: uninstall.remove(cluster, of(stage), told.append, told.append, 60))
+        left = within(server, lambda cluster: uninstall_steps.remove(cluster, of(stage), told.append, told.append, 60))
     assert left == []
     assert told[0].startswith("1 parents left; the first is GlobalTenantResource one-")
     stage.api.get(parents[0]).expect(404)
@@ -246,10 +248,12 @@ def test_remove_waits_until_the_controller_has_cleaned_up(server: Access, stage:
 
 @pytest.mark.soak
 def test_remove_without_a_controller_warns_and_gives_up(server: Access, stage: Stage, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(uninstall, "STALL_TIMEOUT", 0.5)
+    monkeypatch.setattr(uninstall_steps, "STALL_TIMEOUT", 0.5)
     distributed(stage, "one")
     warned: list[str] = []
-    left = within(server, lambda cluster: uninstall.remove(cluster, of(stage), lambda _text: None, warned.append, scaled(2.5)))
+    left = within(
+        server, lambda cluster: uninstall_steps.remove(cluster, of(stage), lambda _text: None, warned.append, scaled(2.5))
+    )
     assert [failure.problem.reason for failure in left] == [Reason.UNAVAILABLE]
     assert "check that the controller runs" in str(left[0].problem)
     assert len(warned) == 1

@@ -7,7 +7,7 @@ from unittest.mock import patch
 import pytest
 import yaml
 
-from copyhold.manager.cli.apply import wait as following
+from copyhold.manager.cli.apply import wait
 from tests.scenario.apply.user import User
 from tests.support import stage as stages
 from tests.support.embedded import beside
@@ -39,7 +39,7 @@ def admin(installation, stage, tmp_path):
 @pytest.fixture
 def impatient():
     """A context in which the first failure or wait ends a command."""
-    return patch.object(following, "PATIENCE", 0)
+    return patch.object(wait, "PATIENCE", 0)
 
 
 @pytest.fixture

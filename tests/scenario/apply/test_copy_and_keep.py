@@ -10,8 +10,8 @@ import pytest
 
 from copyhold.apis.meta import MANAGED, TENANT_LABEL
 from copyhold.apis.problems import Unavailable
-from copyhold.manager.cli.apply import steps as applying
-from copyhold.manager.cli.delete import steps as deleting
+from copyhold.manager.cli.apply import steps as apply_steps
+from copyhold.manager.cli.delete import steps as delete_steps
 from copyhold.manager.kube.client import ApiCluster
 from tests.scenario.apply.user import User, generated, parent_of
 from tests.support.api import eventually, ref
@@ -100,7 +100,7 @@ def test_a_takeover_ends_although_a_colleague_has_edited_the_parent(stage, admin
     stage.create(secret(name, stage.home, crt="1"))
     parent = ref(VERSION, "GlobalTenantResource", name)
     stage.manager()
-    reconcile = applying.reconcile
+    reconcile = apply_steps.reconcile
 
     async def edited_meanwhile(*args):
         outcomes = await reconcile(*args)
@@ -110,7 +110,7 @@ def test_a_takeover_ends_although_a_colleague_has_edited_the_parent(stage, admin
         stage.api.merge_patch(parent, {"spec": {"resources": [group]}}).expect(200)
         return outcomes
 
-    monkeypatch.setattr(applying, "reconcile", edited_meanwhile)
+    monkeypatch.setattr(apply_steps, "reconcile", edited_meanwhile)
     output = admin.run(f"copy secret/{name} -n {stage.home} --to {shop} --name {name} --take-over --yes", code=1)
     assert "changed since the plan" in output
     assert "The takeover has ended" in output
@@ -219,7 +219,7 @@ def test_keep_refuses_a_parent_that_a_colleague_changes_or_deletes(stage, admin)
         "has changed since the plan": lambda: stage.api.merge_patch(parent, {"spec": {"cordoned": True}}),
         "to keep the remaining ones, run this command again": lambda: stage.api.delete(parent),
     }.items():
-        with patch.object(deleting, "ask", lambda *_words, act=meanwhile, **_flags: act() or True):
+        with patch.object(delete_steps, "ask", lambda *_words, act=meanwhile, **_flags: act() or True):
             assert message in admin.run("delete --orphan --yes", parent, code=1)
     groups = parent_of(stage, space, A, CLAIM, policy={"deletion": "Orphan"})["spec"]["resources"]
     stage.api.merge_patch(parent, {"spec": {"resources": groups}}).expect(200)
@@ -255,7 +255,7 @@ def test_a_namespace_admin_is_asked_once(stage, admin, tmp_path, impatient, has_
     parent = ref(VERSION, "TenantResource", stage.name("app")) | {
         "spec": {"serviceAccount": {"name": "app"}, "resources": [{"targets": [A]}]}
     }
-    with patch.object(applying, "ask", return_value=True) as ask, impatient:
+    with patch.object(apply_steps, "ask", return_value=True) as ask, impatient:
         output = alice.run(f"apply -n {home}", parent, code=0 if has_tenant else 1)
     assert [call.kwargs["yes"] for call in ask.call_args_list].count(False) == 1
     assert "warning" not in output

@@ -4,7 +4,7 @@ from unittest.mock import patch
 
 import pytest
 
-from copyhold.manager.cli.apply import steps as applying
+from copyhold.manager.cli.apply import steps as apply_steps
 from tests.scenario.apply.user import parent_of
 from tests.support.api import ref
 from tests.support.stage import RBAC, config_map
@@ -71,6 +71,6 @@ def test_other_clients_may_write_other_fields_during_the_question(stage, admin):
         stage.api.merge_patch(role, {"rules": [{"apiGroups": [""], "resources": ["pods"], "verbs": ["get"]}]}).expect(200)
         return True
 
-    with patch.object(applying, "ask", ask):
+    with patch.object(apply_steps, "ask", ask):
         admin.run("apply", *files[:2], config_map("own", {"a": "2"}, space))
     assert stage.read(files[2])["data"] == {"a": "2", "b": "2"}

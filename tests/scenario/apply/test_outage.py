@@ -3,7 +3,7 @@
 import pytest
 
 from copyhold.apis.problems import Unavailable
-from copyhold.manager.cli.apply import wait as following
+from copyhold.manager.cli.apply import wait
 from copyhold.manager.cli.shared.outage import error_lines
 from copyhold.manager.client.overview import controller_health
 from copyhold.manager.client.overview.controller_health import ControllerHealth, Health
@@ -22,7 +22,7 @@ def scale(stage, monkeypatch):
         return ControllerHealth(Health.DOWN, "no replica renews its Leases", "1", stage.home)
 
     monkeypatch.setattr(controller_health, "_read_published", published)
-    monkeypatch.setattr(following, "LONGEST_DELAY", following.FIRST_DELAY)
+    monkeypatch.setattr(wait, "LONGEST_DELAY", wait.FIRST_DELAY)
     template = {"metadata": {"labels": LABELS}, "spec": {"containers": [{"name": "manager", "image": "copyhold"}]}}
     spec = {"selector": {"matchLabels": LABELS}, "template": template}
     deployment = ref("apps/v1", "Deployment", "copyhold", stage.home)

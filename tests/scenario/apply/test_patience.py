@@ -10,9 +10,7 @@ import pytest
 from copyhold.apis.copyhold.globaltenantresource import KIND
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import REQUEST_RECONCILE, Key
-from copyhold.manager.cli.apply import reconcile_requests as requesting
-from copyhold.manager.cli.apply import wait as following
-from copyhold.manager.cli.apply import write_order as ordering
+from copyhold.manager.cli.apply import reconcile_requests, wait, write_order
 from copyhold.manager.cli.apply.rules.progress import Outcome, State
 from copyhold.policy.agenda.requests import HANDLED
 
@@ -23,14 +21,14 @@ def failed(message):
 
 
 async def test_a_failure_that_still_changes_is_followed(monkeypatch):
-    monkeypatch.setattr(following, "PATIENCE", 0)
-    monkeypatch.setattr(following, "FIRST_DELAY", 0)
+    monkeypatch.setattr(wait, "PATIENCE", 0)
+    monkeypatch.setattr(wait, "FIRST_DELAY", 0)
     versions = map(failed, ["3 failed", "2 failed", "1 failed", "1 failed"])
 
     async def read(_parent):
         return next(versions)
 
-    outcomes = await following.follow(SimpleNamespace(read=read), [failed("")], 60, print)
+    outcomes = await wait.follow(SimpleNamespace(read=read), [failed("")], 60, print)
     assert outcomes == [Outcome(State.FAILED, "1 failed")]
 
 
@@ -47,14 +45,14 @@ def answering(monkeypatch, *messages):
     async def read(_parent):
         return Parent(KIND, deepcopy(live))
 
-    monkeypatch.setattr(requesting, "annotate", annotate)
-    monkeypatch.setattr(following, "FIRST_DELAY", 0)
+    monkeypatch.setattr(reconcile_requests, "annotate", annotate)
+    monkeypatch.setattr(wait, "FIRST_DELAY", 0)
     return SimpleNamespace(read=read, cluster=None)
 
 
 async def test_a_predicted_failure_ends_the_wait_with_its_answer(monkeypatch):
-    monkeypatch.setattr(following, "PATIENCE", inf)
-    outcomes = await following.reconcile(answering(monkeypatch, "new"), [failed("")], inf, print)
+    monkeypatch.setattr(wait, "PATIENCE", inf)
+    outcomes = await wait.reconcile(answering(monkeypatch, "new"), [failed("")], inf, print)
     assert outcomes == [Outcome(State.FAILED, "new")]
 
 
@@ -63,7 +61,7 @@ async def test_a_predicted_failure_ends_the_wait_with_its_answer(monkeypatch):
 async def test_only_an_older_controller_needs_a_delay_between_two_writes(monkeypatch, earlier, answers):
     session = answering(monkeypatch, "new") if answers else SimpleNamespace(read=AsyncMock(return_value=failed("")))
     sleep = AsyncMock()
-    monkeypatch.setattr(ordering, "asyncio", SimpleNamespace(sleep=sleep))
-    monkeypatch.setattr(ordering, "WATCH_DELAY", inf)
-    await ordering.await_controller(session, earlier, Key(KIND.group, KIND.kind, "", "b"))
+    monkeypatch.setattr(write_order, "asyncio", SimpleNamespace(sleep=sleep))
+    monkeypatch.setattr(write_order, "WATCH_DELAY", inf)
+    await write_order.await_controller(session, earlier, Key(KIND.group, KIND.kind, "", "b"))
     assert (call(inf) in sleep.await_args_list) == (not answers)

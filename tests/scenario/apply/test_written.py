@@ -10,8 +10,8 @@ import pytest
 import yaml
 
 from copyhold.apis.problems import Stale, Unavailable
-from copyhold.manager.cli.apply import steps as applying
-from copyhold.manager.cli.delete import steps as deleting
+from copyhold.manager.cli.apply import steps as apply_steps
+from copyhold.manager.cli.delete import steps as delete_steps
 from copyhold.manager.kube.client import ApiCluster
 from tests.scenario.apply.user import generated, parent_of, permitted
 from tests.scenario.transfer.comparison import content, differences
@@ -78,7 +78,7 @@ def test_yes_alone_removes_no_key_that_may_never_have_been_in_a_file(stage, admi
     stage.api.get(parent).expect(404)
 
     if remedy == "answer":
-        with patch.object(applying, "ask", return_value=True):
+        with patch.object(apply_steps, "ask", return_value=True):
             admin.run("apply", parent, one)
     else:
         if remedy == "kubectl":
@@ -154,7 +154,7 @@ def test_nothing_is_written_after_an_edit_during_the_question(stage, admin, comm
         "parent": [parent_of(stage, it.space, B)],
         "delete": [it.parent],
     }[command]
-    with patch.object(applying, "ask", answer), patch.object(deleting, "ask", answer):
+    with patch.object(apply_steps, "ask", answer), patch.object(delete_steps, "ask", answer):
         output = admin.run("delete" if command == "delete" else "apply", *files, code=1)
     assert "nothing was written" in output
     assert states == [it.state()]
@@ -170,7 +170,7 @@ def test_a_claim_that_enters_a_namespace_during_the_question_stops_its_removal(s
     def answer(*_question, **_options):
         return stage.create(CLAIM | {"metadata": {"name": "orders", "namespace": space}})
 
-    with patch.object(applying, "ask", answer):
+    with patch.object(apply_steps, "ask", answer):
         output = admin.run("apply", parent_of(stage, stage.home, A), code=1)
     assert f"now also affects PersistentVolumeClaim {space}/orders" in output
 

@@ -44,7 +44,7 @@ def grouped(entries: Sequence[Entry], *, verbose: bool, names_all: bool = False)
 
 
 def _groups(entries: Sequence[Entry]) -> list[list[Entry]]:
-    """Group the entries with equal lines. Those of one name form a group first. The remaining ones are then grouped by their kind."""
+    """Group the entries with equal lines: first those of one name, and then the remaining ones by their kind."""
     texts = [tuple(entry.lines("")) for entry in entries]
     groups: list[list[int]] = []
     left = list(range(len(entries)))

@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from copyhold.manager.cli.uninstall import steps as uninstall
+from copyhold.manager.cli.uninstall import steps as uninstall_steps
 from copyhold.manager.cli.uninstall.steps import UninstallFailure
 from copyhold.manager.client.leftovers.unlock import whoami
 from tests.realserver.access import Access
@@ -21,7 +21,7 @@ def keep(server: Access, stage: TemplateStage) -> list[UninstallFailure]:
     async def work() -> list[UninstallFailure]:
         cluster = connect(server)
         try:
-            return await uninstall.keep(
+            return await uninstall_steps.keep(
                 cluster, await whoami(cluster), lambda parent: stage.mark in parent.name, lambda _text: None
             )
         finally:
