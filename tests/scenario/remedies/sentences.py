@@ -12,8 +12,9 @@ KUBERNETES = ("manager/apimachinery/", "manager/embedded/", "policy/cel/")
 """These packages repeat the messages of Kubernetes."""
 
 PARENTS = re.compile(
-    r"policy/(account|tenancy|inventory|record_index|offer|health/|plan/|rbac/|removal/|rollout/|ssa/|upgrade/parents)"
-    r"|policy/(\w+/plan_hooks|stakater/v1apply|permits/(overrides|revocation/leftovers))"
+    r"policy/(read|render|plan|state|write|rollout|prune|report|wording)/"
+    r"|policy/(account|tenancy|record_index|offer|change_order|deploying_tools|health/|rbac/|ssa/)"
+    r"|policy/(\w+/plan_hooks|stakater/v1apply|permits/end/leftovers)"
     r"|manager/(admission/|controller/|dryrun/|reconcile/|client/(planner/|leftovers/unlock))"
     r"|manager/(permits/targets/|hand_over)"
     r"|manager/cli/(apply|copy|delete|plan|rbac|reconcile|release)/"
