@@ -7,7 +7,7 @@ from copyhold.apis import parts
 from copyhold.apis.intent import Deletion, Policy
 from copyhold.apis.meta import Key, Ref
 from copyhold.apis.reasons import Reason
-from copyhold.apis.seen import Seen
+from copyhold.apis.seen import ConflictBasis, RemovalDigest, Seen
 from copyhold.apis.values import value_class
 
 SHARED = "*"
@@ -51,7 +51,7 @@ class Record:
     pending: bool = False  # a write may have been sent and its result is unknown; resolved from managedFields
     payload: str = ""  # digest of the applied manifest
     fields: str = ""  # digest of the parent's managedFields entry after that apply; for a Job, see `cleaned_up.py`
-    seen: Seen | str = ""
+    seen: Seen | None = None  # what the reason depends on, such as the state in which a conflict arose
     last_apply: str = ""
     ok: bool = False
     reason: Reason = Reason.WAITING
@@ -86,6 +86,16 @@ class Record:
     def has_yielded(self) -> bool:
         """Whether the last apply has left fields to an exception. An earlier release has stored only the reason."""
         return self.entry != self.fields or self.reason == Reason.OVERRIDDEN
+
+    @property
+    def conflict(self) -> ConflictBasis | None:
+        """The state in which the last apply had a conflict."""
+        return self.seen if isinstance(self.seen, ConflictBasis) else None
+
+    @property
+    def removal_digest(self) -> str | None:
+        """The value of the annotation that confirms the removal of the target."""
+        return self.seen.digest if isinstance(self.seen, RemovalDigest) else None
 
     @property
     def is_delayed(self) -> bool:

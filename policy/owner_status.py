@@ -14,6 +14,7 @@ from typing import Any
 
 from copyhold.apis.meta import Manifest, Ref
 from copyhold.apis.record import Record
+from copyhold.apis.seen import RemovalDigest
 from copyhold.policy.state.items import status_items
 from copyhold.policy.state.values import REASONS
 
@@ -101,9 +102,11 @@ def _with_writer(part: Any, type_: str | None) -> Any:
 
 def sample(now: str, *, sharded: bool) -> Manifest:
     """A status with every field that the reconciler writes, to test an owner's schema in a server-side dry run."""
-    texts = dict.fromkeys(("resource", "account", "uid", "payload", "fields", "seen", "message"), "sample")
+    texts = dict.fromkeys(("resource", "account", "uid", "payload", "fields", "message"), "sample")
     values: Manifest = texts | dict.fromkeys(("cluster_scoped", "created", "pending"), True) | {"last_apply": now, "gone": now}
-    record = Record(Ref("example.com", "v1", "Sample", "sample", "sample"), unit="", tenant="", **values)
+    record = Record(
+        Ref("example.com", "v1", "Sample", "sample", "sample"), unit="", tenant="", seen=RemovalDigest("sample"), **values
+    )
     ready = {"type": READY, "status": "Unknown", "reason": "Progressing", "message": "processing"}
     status: Manifest = {
         ITEMS: status_items([record]),

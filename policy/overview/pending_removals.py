@@ -70,8 +70,11 @@ def _waiting(parent: Parent, records: RecordIndex) -> Iterator[tuple[Reason, str
     for reason in (each for each in _CAUSES if each != Reason.TARGETS_LEFT_BEHIND):
         waiting = list(records.with_reason(reason))
         if reason == Reason.PRUNE_BLOCKED:  # the delete budget stores its digest in each record
-            for digest in sorted({str(record.seen) for record in waiting}):
-                yield reason, digest, [record for record in waiting if str(record.seen) == digest]
+            by_digest: dict[str, list[Record]] = {}
+            for record in waiting:
+                by_digest.setdefault(record.removal_digest or "", []).append(record)
+            for digest in sorted(by_digest):
+                yield reason, digest, by_digest[digest]
         elif waiting:
             yield reason, waiting_digest(parent, waiting), waiting
 

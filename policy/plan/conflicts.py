@@ -15,7 +15,7 @@ def repeated_conflict(item: Item, desired: Desired, live: Live, *, created: bool
     record = item.record
     if record is None or record.reason not in TRIED or item.overrides:  # a permit begins and ends without a new version
         return None
-    if record.seen != conflict_basis(desired, live, item.transfer_from):
+    if record.conflict != conflict_basis(desired, live, item.transfer_from):
         return None
     return Decision(item, Verb.CONFLICT, record.reason, record.message, created=created)
 
@@ -27,4 +27,4 @@ def conflict_basis(desired: Desired, live: Live, transfer_from: tuple[str, ...] 
     """
     peers = digest_of([*desired.peers, *transfer_from]) if desired.peers or transfer_from else ""
     forcing = "force" if desired.policy.force and not transfer_from else peers
-    return ConflictBasis.of(payload=desired.digest, version=live.version, forcing=forcing)
+    return ConflictBasis(payload=desired.digest, version=live.version, forcing=forcing)

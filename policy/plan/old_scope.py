@@ -22,7 +22,7 @@ def kept_departures(
     """The new records of a blocked parent's targets that have left the scope and are kept, or that have returned to it."""
     keeps_all = keeps(parent.object, OldBehaviour.KEEPS_DEPARTED_TARGETS)
     upgraded = keeps_all or keeps(parent.object, OldBehaviour.KEEPS_DEPARTED_TARGETS_IN_TENANT)
-    generation = KeptGeneration.of(parent.generation)
+    generation = KeptGeneration(parent.generation)
     tenancy_is_known = not (world.unknown or world.unclear)
 
     def was_left_unpruned(record: Record) -> bool:
@@ -39,11 +39,14 @@ def kept_departures(
         elif may_stay and not tenancy_is_known and has_data(record):
             found[key] = replace(record, seen=generation)  # the next status no longer shows the upgrade
         elif was_kept and tenancy_is_known:
-            has_returned = record.reason == Reason.KEPT_SINCE_UPGRADE
-            found[key] = (
-                replace(record, reason=Reason.SUCCEEDED, message="", seen="") if has_returned else replace(record, seen="")
-            )
+            found[key] = _back_in_scope(record)
     return found
+
+
+def _back_in_scope(record: Record) -> Record:
+    if record.reason == Reason.KEPT_SINCE_UPGRADE:
+        return replace(record, reason=Reason.SUCCEEDED, message="", seen=None)
+    return replace(record, seen=None)
 
 
 def skipped_named_namespaces(parent: Parent, served: Container[str]) -> set[str]:

@@ -119,7 +119,7 @@ def limit(
 
 
 def _is_confirmed_by(record: Record, confirmed: str) -> bool:
-    return record.seen == RemovalDigest(confirmed) or is_confirmed(record, Reason.PRUNE_BLOCKED)
+    return record.removal_digest == confirmed or is_confirmed(record, Reason.PRUNE_BLOCKED)
 
 
 def _confirmed(decision: Decision) -> Decision:
@@ -206,8 +206,10 @@ def deletes_data(decision: Decision) -> bool:
 def interrupted_removals(parent: Parent, records: RecordIndex) -> dict[Key, Record]:
     """The records of the confirmed removals that remain after an interruption. They must not ask for the confirmation again."""
     digest = parent.annotations.get(CONFIRM_PRUNE)
+    if not digest:
+        return {}
     message = "the removal is confirmed, but a change of the parent has interrupted it"
-    confirmed = (record for record in records.with_reason(Reason.PRUNE_BLOCKED) if record.seen == digest)
+    confirmed = (record for record in records.with_reason(Reason.PRUNE_BLOCKED) if record.removal_digest == digest)
     return {record.key: replace(record, message=message) for record in confirmed}
 
 

@@ -98,7 +98,7 @@ def unmatched_confirmation(parent: Parent, records: RecordIndex) -> str:
     waiting = [list(records.with_reason(reason)) for reason in (*_CHECKS, Reason.RECREATE_BLOCKED)]
     if not any(waiting) or any(given == waiting_digest(parent, each) for each in waiting):
         return ""
-    if any(record.seen == RemovalDigest(given) for record in records.values()):
+    if any(record.removal_digest == given for record in records.values()):
         return ""
     return f"the present value of {CONFIRM_PRUNE} is not the digest of the waiting deletions"
 

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT, RESUME_ROLLOUT
 from copyhold.apis.reasons import Reason
-from copyhold.apis.seen import MISSING_TARGET
+from copyhold.apis.seen import MissingTarget
 from copyhold.policy.record_index import RecordIndex
 from copyhold.policy.rollout.advance import SETTLE
 from copyhold.policy.rollout.progress import Phase, Progress, Requests, WaitingFor
@@ -18,7 +18,7 @@ MAX_NAMES = 10
 Event = tuple[str, Reason, str]
 """The type, the reason and the note of an Event."""
 
-_MISSING = (Reason.ROLLOUT_PENDING, MISSING_TARGET)
+_MISSING = (Reason.ROLLOUT_PENDING, MissingTarget())
 
 
 def position(progress: Progress, parent: Parent) -> str:

@@ -8,7 +8,7 @@ from copyhold.apis.intent import Deletion, Pace
 from copyhold.apis.meta import Key
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED, PendingChange, Record
-from copyhold.apis.seen import MISSING_TARGET
+from copyhold.apis.seen import MissingTarget
 from copyhold.apis.values import value_class
 from copyhold.policy.kube.contents import grants_access
 from copyhold.policy.plan.changes import is_replaced, withdrawal
@@ -192,7 +192,7 @@ def pending_record(decision: Decision, owner: Owner, *, restored: bool) -> Recor
         ok=(record.ok or record.reason in (Reason.PRUNE_BLOCKED, Reason.CONFIRMATION_PENDING)) and not drifted,
         reason=Reason.ROLLOUT_PENDING,
         message=f"{message} waits for its wave",
-        seen=MISSING_TARGET if missing else "",
+        seen=MissingTarget() if missing else None,
     )
 
 

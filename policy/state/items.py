@@ -7,7 +7,7 @@ from copyhold.apis.intent import Pace
 from copyhold.apis.meta import Key, Manifest, Ref
 from copyhold.apis.reasons import CHECKS, Reason
 from copyhold.apis.record import Record
-from copyhold.apis.seen import parse_seen
+from copyhold.policy.state.packing import pack_seen, unpack_seen
 from copyhold.policy.state.values import (
     cut,
     decode_change,
@@ -67,7 +67,7 @@ def _item(record: Record, limit: int) -> Manifest:
         payload=record.payload,
         baseline=record.baseline,
         fields=record.fields,
-        seen=str(record.seen),
+        seen=pack_seen(record.seen),
     )
     item["status"] = {"type": "Ready", "status": ready_status(record), "reason": str(record.reason)} | non_empty(
         check=CHECKS.get(record.reason, ""),
@@ -119,7 +119,7 @@ def _record_of(item: Manifest) -> Record:
         scope=intern(text("scope", "")),
         baseline=text("baseline", ""),
         fields=text("fields", ""),
-        seen=parse_seen(text("seen", "")),
+        seen=unpack_seen(text("seen", "")),
         last_apply=intern(status.get("lastApply", "")),
         ok=status["status"] == "True",
         reason=_reason_of(status),

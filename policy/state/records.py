@@ -97,7 +97,7 @@ def pending_record(decision: Decision, owner: Owner) -> Record | None:
         return first_record(desired, account=owner.account, pending=True, reason=Reason.PROGRESSING)
     if record.uid or record.pending:
         return None
-    if not record.ok and not record.seen:
+    if not record.ok and record.seen is None:
         return replace(record, account=owner.account, pending=True)
     return replace(record, account=owner.account, pending=True, reason=Reason.PROGRESSING, message="")
 
@@ -222,7 +222,7 @@ def _settle_desired(decision: Decision, desired: Desired, owner: Owner) -> Recor
     policy = desired.policy.kept
     rendered = _RENDERED(desired)
     note = _note(decision, owner, live)
-    settled = (*rendered, policy, True, Reason.SUCCEEDED, "", "", False, note)
+    settled = (*rendered, policy, True, Reason.SUCCEEDED, "", None, False, note)
     if decision.reason == Reason.UNCHANGED and _SETTLED(record) == settled and not item.overrides:
         return record  # the usual case in a resync: a copy would cost time, and memory beside the stored record
 
@@ -233,7 +233,7 @@ def _settle_desired(decision: Decision, desired: Desired, owner: Owner) -> Recor
         case Reason.UNCHANGED if owner.temporary and record.reason in (Reason.SUPERSEDED, Reason.CONTESTED):
             return placed
         case Reason.UNCHANGED:
-            unchanged = replace(placed, policy=policy, ok=True, reason=Reason.SUCCEEDED, message="", seen="", pending=False)
+            unchanged = replace(placed, policy=policy, ok=True, reason=Reason.SUCCEEDED, message="", seen=None, pending=False)
             return _overridden(unchanged, item) if record.has_yielded else unchanged
         case Reason.CLEANED_UP:
             return replace(placed, policy=policy, pending=False, ok=True, reason=decision.reason, message=decision.message)
@@ -268,7 +268,9 @@ def _after_unmet_condition(decision: Decision, desired: Desired, record: Record,
             record = replace(record, uid=live.uid, fields=mine.fields, created=decision.created)
 
     pending = record.pending and live is None
-    skipped = replace(record, policy=policy, pending=pending, seen="", ok=True, reason=decision.reason, message=decision.message)
+    skipped = replace(
+        record, policy=policy, pending=pending, seen=None, ok=True, reason=decision.reason, message=decision.message
+    )
     return replace(skipped, delayed=True) if _is_delayed(desired, record, live, owner) else skipped
 
 
@@ -285,7 +287,7 @@ def _after_conflict(decision: Decision, desired: Desired, record: Record, owner:
     if is_locked_out or decision.reason in (Reason.FOREIGN, Reason.TAKEN_OVER):
         record = replace(record, uid="", created=False, pending=False)
 
-    basis = conflict_basis(desired, live, decision.item.transfer_from) if live is not None else ""
+    basis = conflict_basis(desired, live, decision.item.transfer_from) if live is not None else None
     return replace(failed(record, decision.reason, decision.message), seen=basis)
 
 
@@ -316,7 +318,7 @@ def _failed_record(decision: Decision, desired: Desired, owner: Owner, problem: 
         ),
         account=record.account or owner.account,
         pending=record.pending or (_adds_object(decision, owner) and _may_have_landed(problem)),
-        seen=conflict_basis(desired, live, decision.item.transfer_from) if problem.reason in TRIED and live is not None else "",
+        seen=conflict_basis(desired, live, decision.item.transfer_from) if problem.reason in TRIED and live is not None else None,
         note=record.note if live is not None else "",
     )
 

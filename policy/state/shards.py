@@ -17,8 +17,8 @@ import orjson
 from copyhold.apis.intent import Pace, Policy
 from copyhold.apis.meta import Key, Manifest, Ref
 from copyhold.apis.record import Record
-from copyhold.apis.seen import parse_seen
 from copyhold.apis.values import value_class
+from copyhold.policy.state.packing import pack_seen, unpack_seen
 from copyhold.policy.state.values import (
     Records,
     cut,
@@ -55,6 +55,7 @@ _COLUMNS = (
     # The column of flags is inserted here.
     *("ref.name", "uid", "payload", "fields", "seen", "last_apply", "gone"),
 )
+_SEEN = _COLUMNS.index("seen")
 
 _SPARSE = {
     "notes": "note",
@@ -89,6 +90,7 @@ def encode(name: str, number: int, records: Records) -> Shard:
     table: dict[str, int] = {}
     if ordered:
         columns[TABLED - 1] = [message and cut(message, limit) for message in columns[TABLED - 1]]
+        columns[_SEEN] = [pack_seen(seen) if seen else "" for seen in columns[_SEEN]]
         table = {text: at for at, text in enumerate(dict.fromkeys(chain.from_iterable(zip(*columns[:TABLED], strict=True))))}
         columns[:TABLED] = [*(list(map(table.__getitem__, column)) for column in columns[:TABLED]), list(map(_flags, ordered))]
     dense = {key: list(map(attrgetter(field), ordered)) for key, field in _DENSE.items()}
@@ -166,7 +168,7 @@ def _records(body: Manifest) -> list[Record]:
         column[name] = list(map(intern, column[name]))
     column["ref"] = list(map(Ref, *(column[f"ref.{each.name}"] for each in fields(Ref)), strict=True))
     column["policy"] = list(map(_policy, column["policy.creation"], column["policy.deletion"], flags, strict=True))
-    column["seen"] = [seen and parse_seen(seen) for seen in column["seen"]]
+    column["seen"] = [unpack_seen(text) if text else None for text in column["seen"]]
     column["reason"] = list(map(parse_reason, column["reason"]))
     column |= {name: [value & bit != 0 for value in flags] for name, bit in _FLAGS.items()}
     if changes := body.get("changes"):

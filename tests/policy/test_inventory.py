@@ -16,9 +16,10 @@ from copyhold.apis.meta import Key, Ref
 from copyhold.apis.problems import Blocked
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
-from copyhold.apis.seen import MISSING_TARGET, ConflictBasis, KeptGeneration, RemovalDigest
+from copyhold.apis.seen import ConflictBasis, KeptGeneration, MissingTarget, RemovalDigest
 from copyhold.policy.state.items import records_of, status_items
 from copyhold.policy.state.layout import INLINE, Layout, ShardBy, choose, index_of
+from copyhold.policy.state.packing import unpack_seen
 from copyhold.policy.state.shards import decode, encode
 from copyhold.policy.state.values import MESSAGE, cut
 from copyhold.policy.state.writes import MAX_FAILED_ITEMS, StoredInventory, StoredShard, plan_write
@@ -43,7 +44,7 @@ RECORDS = st.builds(
     pending=st.booleans(),
     payload=TEXT,
     fields=TEXT,
-    seen=TEXT,
+    seen=TEXT.map(unpack_seen),
     last_apply=TEXT,
     ok=st.booleans(),
     reason=st.sampled_from(Reason),
@@ -388,11 +389,11 @@ def test_a_damaged_index_is_unresolved(index):
 @pytest.mark.parametrize(
     ("seen", "stored"),
     [
-        (ConflictBasis.of(payload="ab", version="7", forcing=""), "ab:7:"),
+        (ConflictBasis(payload="ab", version="7", forcing=""), "ab:7:"),
         (RemovalDigest("0123456789abcdef"), "0123456789abcdef"),
-        (KeptGeneration.of(3), "generation 3"),
-        (MISSING_TARGET, "Missing"),
-        ("unknown", "unknown"),
+        (KeptGeneration(3), "generation 3"),
+        (MissingTarget(), "Missing"),
+        (RemovalDigest("unknown"), "unknown"),
     ],
 )
 def test_seen_is_stored_as_plain_text_and_read_with_its_type(seen, stored):

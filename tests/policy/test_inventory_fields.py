@@ -11,6 +11,7 @@ from copyhold.apis.intent import Creation, Deletion, Pace, Policy, Protection
 from copyhold.apis.meta import Ref
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import PendingChange, Record
+from copyhold.apis.seen import ConflictBasis
 from copyhold.policy.state.items import records_of, status_items
 from copyhold.policy.state.shards import decode, encode
 
@@ -49,11 +50,12 @@ CHANGE = {
     "missing": TIME,
 }
 STORED = {
-    **{name: name for name in ("resource", "unit", "tenant", "account", "uid", "payload", "fields", "seen", "message")},
+    **{name: name for name in ("resource", "unit", "tenant", "account", "uid", "payload", "fields", "message")},
     **{name: name for name in ("group_id", "basis", "note", "people", "baseline", "item", "item_digest", "sharers")},
     **dict.fromkeys(("cluster_scoped", "created", "pending", "ok", "generated", "original", "templated", "selected"), True),
     "delayed": True,
     **dict.fromkeys(("last_apply", "gone"), TIME),
+    "seen": ConflictBasis("digest", "7", "force"),
     "scope": "Tenant",
     "exclusive": "digests",
     "restart": "digest:due:7",

@@ -9,7 +9,6 @@ from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Key
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
-from copyhold.apis.seen import ConflictBasis
 from copyhold.policy.kube.contents import has_data
 from copyhold.policy.plan.decision import Decision, Item, Owner, Verb
 from copyhold.policy.ssa.agreement import disputed
@@ -118,8 +117,16 @@ def evicts(item: Item, desired: Desired) -> bool:
         return False
     if policy.creation is not Creation.TAKE_OVER or not policy.protect or policy.protection is Protection.FIELDS:
         return False
-    last_payload = _conflicting_payload(record) or record.payload
-    return record.policy.creation is not Creation.TAKE_OVER or last_payload not in ("", desired.digest)
+    # Only an edit evicts, so that a resync never removes a tenant's fields.
+    policy_changed = record.policy.creation is not Creation.TAKE_OVER
+    return policy_changed or _has_manifest_changed(record, desired)
+
+
+def _has_manifest_changed(record: Record, desired: Desired) -> bool:
+    """Whether the manifest differs from the last attempted one. It counts as changed if `seen` has lost the conflict."""
+    if record.reason == Reason.FIELD_TAKEN and record.seen is not None:
+        return record.conflict is None or record.conflict.payload != desired.digest
+    return record.payload not in ("", desired.digest)
 
 
 def overridden(item: Item, owner: Owner) -> list[str]:
@@ -134,11 +141,8 @@ def overridden(item: Item, owner: Owner) -> list[str]:
 def _has_unchanged_conflict(item: Item) -> bool:
     if item.record is None or item.desired is None or item.live is None or item.transfer_from:
         return False
-    return ConflictBasis(item.record.seen).is_about(payload=item.desired.digest, version=item.live.version)
-
-
-def _conflicting_payload(record: Record) -> str:
-    return ConflictBasis(record.seen).payload if record.reason == Reason.FIELD_TAKEN else ""
+    conflict = item.record.conflict
+    return conflict is not None and (conflict.payload, conflict.version) == (item.desired.digest, item.live.version)
 
 
 def sharing_note(item: Item, live: Live | None, owner: Owner) -> str:

@@ -12,6 +12,7 @@ from copyhold.apis.meta import FINALIZER, Key, Manifest, Ref
 from copyhold.apis.problems import Blocked, Gone, Stale, Unavailable
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import PendingChange, Record
+from copyhold.apis.seen import RemovalDigest
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.kube.interfaces import Resource
 from copyhold.manager.reconcile.state.inventory import Inventory, merge_patch
@@ -491,7 +492,7 @@ async def test_real_server_stores_the_inventory_unchanged(cluster: ApiCluster, t
     )
     memory = await Inventory.load(cluster, Parent(KIND, manifest))
     failed = {
-        key: replace(each, ok=False, reason=Reason.REFUSED, message="no", seen="s", pending=True)
+        key: replace(each, ok=False, reason=Reason.REFUSED, message="no", seen=RemovalDigest("s"), pending=True)
         for key, each in many(60).items()
     }
     for records in (many(3, account="a/b", gone="2026-01-01T00:00:00Z"), many(2_500) | failed, many(240), {}):

@@ -46,7 +46,7 @@ RECORDS = st.builds(
     fields=st.sampled_from([FIELDS, "x"]),
     ok=st.booleans(),
     reason=st.sampled_from([Reason.SUCCEEDED, Reason.FIELD_TAKEN, Reason.FOREIGN, Reason.TERMINATING, Reason.UNAVAILABLE]),
-    seen=st.sampled_from(["", *(conflict_basis(want(force=force), live()) for force in (False, True))]),
+    seen=st.sampled_from([None, *(conflict_basis(want(force=force), live()) for force in (False, True))]),
 )
 
 

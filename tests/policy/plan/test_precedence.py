@@ -7,6 +7,7 @@ import pytest
 from copyhold.apis.intent import Identity
 from copyhold.apis.kind import Parent
 from copyhold.apis.reasons import Reason
+from copyhold.apis.seen import ConflictBasis
 from copyhold.apis.stakater.v2templateinstance import KIND as V2_INSTANCE
 from copyhold.policy.plan.decide import decide
 from copyhold.policy.plan.decision import Decision, Verb
@@ -198,7 +199,7 @@ TAKER = want(creation="TakeOver")
 
 
 def conflicting(payload, version="10"):
-    return record(TAKER, payload="", reason=Reason.FIELD_TAKEN, seen=f"{payload}:{version}:")
+    return record(TAKER, payload="", reason=Reason.FIELD_TAKEN, seen=ConflictBasis(payload, version))
 
 
 @pytest.mark.parametrize(

@@ -8,6 +8,7 @@ import pytest
 from copyhold.apis.meta import CONFIRM_PRUNE, Key
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import PendingChange, Record
+from copyhold.apis.seen import RemovalDigest
 from copyhold.policy.plan.decide import decide
 from copyhold.policy.plan.order import Plan
 from copyhold.policy.prune.budget import LimitedPlan, Pruned, interrupted_removals, limit, within_budget
@@ -31,7 +32,7 @@ def limited(leaving: dict[Key, Record], staying: dict[Key, Record] | None = None
 
 
 BLOCKED = dict(limited(inventory(16)).records)
-DIGEST = next(iter(BLOCKED.values())).seen
+DIGEST = next(iter(BLOCKED.values())).removal_digest
 LAST = dict(list(BLOCKED.items())[:1])
 
 
@@ -61,7 +62,7 @@ def test_a_confirmed_removal_that_failed_needs_no_second_confirmation() -> None:
 def test_a_confirmation_in_advance_is_stored_in_the_records() -> None:
     """`copyhold plan` shows the digest before the edit is applied."""
     result = limited(inventory(16), confirmed=DIGEST)
-    assert (len(result.plan.removals), {each.seen for each in result.records.values()}) == (16, {DIGEST})
+    assert (len(result.plan.removals), {each.removal_digest for each in result.records.values()}) == (16, {DIGEST})
 
 
 @pytest.mark.parametrize(
@@ -104,14 +105,14 @@ def test_renamed_targets_are_exempt_unless_they_are_already_blocked(reason: Reas
 
 
 def test_confirmed_deletions_of_data_count_once_against_further_ones() -> None:
-    leaving = inventory(10, generated=True, seen=DIGEST) | inventory(1, "new", generated=True)
+    leaving = inventory(10, generated=True, seen=RemovalDigest(DIGEST)) | inventory(1, "new", generated=True)
     result = limited(leaving, inventory(50, "plain") | inventory(10, "data", generated=True), confirmed=DIGEST)
     assert len(result.plan.removals) == 10
     assert "1 of 11 targets that may contain data" in result.message
 
 
 def test_an_interrupted_removal_does_not_ask_for_its_confirmation_again() -> None:
-    records = RecordIndex(LAST | inventory(1, "other", reason=Reason.PRUNE_BLOCKED, seen="another digest"))
+    records = RecordIndex(LAST | inventory(1, "other", reason=Reason.PRUNE_BLOCKED, seen=RemovalDigest("another digest")))
     interrupted = interrupted_removals(parent(annotations={CONFIRM_PRUNE: DIGEST}), records)
     assert interrupted.keys() == LAST.keys()
     assert all("is confirmed" in each.message for each in interrupted.values())

@@ -11,6 +11,7 @@ from copyhold.apis.intent import Creation, Deletion
 from copyhold.apis.problems import Blocked, Conflict, Forbidden, Gone, Invalid, Problem, Stale, Unavailable
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import MESSAGE_LIMIT, Record
+from copyhold.apis.seen import RemovalDigest
 from copyhold.policy.plan.conflicts import conflict_basis
 from copyhold.policy.plan.decide import decide
 from copyhold.policy.plan.decision import Decision, Item, Verb
@@ -84,12 +85,12 @@ def test_a_first_record_has_the_wanted_policy_without_its_condition() -> None:
 
 KEPT = [
     pytest.param(
-        item(want(deletion="Orphan"), MINE, record(WANT, ok=False, message="m", seen="s", reason=Reason.STALE)),
+        item(want(deletion="Orphan"), MINE, record(WANT, ok=False, message="m", seen=RemovalDigest("s"), reason=Reason.STALE)),
         {
             "ok": True,
             "reason": Reason.SUCCEEDED,
             "message": "",
-            "seen": "",
+            "seen": None,
             "policy": first_record(want(deletion="Orphan")).policy,
         },
         "an up-to-date target is recorded as a success with the current policy",

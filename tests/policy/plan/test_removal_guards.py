@@ -8,6 +8,7 @@ from copyhold.apis.intent import Group, ScopeKind
 from copyhold.apis.meta import CONFIRM_PRUNE
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED, PendingChange
+from copyhold.apis.seen import RemovalDigest
 from copyhold.apis.selector import Selector
 from copyhold.policy.plan.changes import numbered, with_pending_change
 from copyhold.policy.plan.decide import decide
@@ -159,7 +160,7 @@ def test_an_annotation_confirms_exactly_the_reported_deletions_once(reason):
     [(_, message)] = delays(parent(), index(waiting))
     digest = message.rpartition("=")[2]
     annotated = parent(annotations={CONFIRM_PRUNE: digest})
-    confirmed = replace(waiting, seen=digest, change=PendingChange(3, confirmed=reason))
+    confirmed = replace(waiting, seen=RemovalDigest(digest), change=PendingChange(3, confirmed=reason))
     assert confirmed_records(annotated, index(waiting)) == {MAP.key: confirmed}
 
     assert not confirmed_records(annotated, index(confirmed))

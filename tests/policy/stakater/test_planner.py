@@ -53,7 +53,7 @@ RECORDS = st.builds(
     pending=st.booleans(),
     fields=st.sampled_from([FIELDS, "x"]),
     reason=st.sampled_from([Reason.SUCCEEDED, Reason.CONTROLLER_TAKEN, Reason.TAKEN_OVER, Reason.TERMINATING]),
-    seen=st.sampled_from(["", conflict_basis(want(force=True), live())]),
+    seen=st.sampled_from([None, conflict_basis(want(force=True), live())]),
 )
 OWNERS = st.sampled_from([INSTANCE, OWNER, replace(OWNER, manager=f"copyhold.dev/templateinstance/{ME}")])
 
