@@ -7,6 +7,7 @@ from copyhold.apis import parts
 from copyhold.apis.intent import Deletion, Policy
 from copyhold.apis.meta import Key, Ref
 from copyhold.apis.reasons import Reason
+from copyhold.apis.restart import Restart
 from copyhold.apis.seen import ConflictBasis, RemovalDigest, Seen
 from copyhold.apis.values import value_class
 
@@ -74,7 +75,7 @@ class Record:
     templated: bool = False  # a CRD that an instance may delete, because it is known not to come from a `crds/` folder
     selected: bool = False  # its name comes from a source selector or an item, so a tenant may have chosen it
     delayed: bool = False  # with the reason ConditionNotMet: a write is due, and waits for a condition on `now`
-    restart: str = ""  # with `policy.restart`: a digest of the data, and the state of its restart (`policy.restart.progress`)
+    restart: Restart | None = None  # only with `policy.restart`
     exclusive: str = ""  # digests of the protected fields of an adopted object that were once the parent's alone
 
     @property

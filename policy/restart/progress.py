@@ -1,14 +1,14 @@
-"""The state of a target's restart, which its record stores, and what the record reports in each state."""
+"""Advances the state of a target's restart, and decides what its record reports in each state."""
 
 from collections.abc import Sequence
 from dataclasses import replace
-from enum import StrEnum
-from typing import NamedTuple
+from functools import lru_cache
 
 from copyhold.apis.advice import advised, remedy_of, with_remedy
 from copyhold.apis.meta import Key, Manifest, Ref
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
+from copyhold.apis.restart import Restart, Stage
 from copyhold.policy.health.rules import Health, judge
 from copyhold.policy.restart.workloads import never_rolls, tests_data, title, why_held
 from copyhold.policy.ssa.payload import Desired, digest_of
@@ -20,32 +20,20 @@ _REPORTED = (Reason.PROGRESSING, Reason.UNHEALTHY, Reason.RESTART_PENDING)
 _UNKNOWN = "0" * 16
 """A digest that matches no data and no manifest."""
 
-
-class Stage(StrEnum):
-    """How far the restart for the present data has come."""
-
-    DONE = ""
-    DUE = "due"  # a workload may still need its patch
-    AWAITED = "awaited"  # `policy.wait` checks the health of the workloads
-    HELD = "held"  # a workload keeps its old Pods until its team acts
+_NO_RESTART = Restart()
 
 
-class Restart(NamedTuple):
-    """`Record.restart`."""
+def restart_of(record: Record | None) -> Restart:
+    """The state of a target's restart, as far as this release understands it. It is done if none is recorded."""
+    if record is None or record.restart is None:
+        return _NO_RESTART
+    return record.restart if record.restart.unknown_text is None else record.restart._replace(unknown_text=None)
 
-    digest: str = ""  # of the applied data
-    stage: Stage = Stage.DONE
-    version: str = ""  # until it is done: the resourceVersion of the target, which the workloads get as an annotation
-    witnesses: str = ""  # until its wave has passed: how many workloads began to replace their Pods
 
-    @classmethod
-    def of(cls, record: Record | None) -> Restart:
-        """The stored state. An unknown stage counts as done."""
-        digest, stage, version, witnesses, *_ = f"{record.restart if record else ''}:::".split(":")
-        return cls(digest, next((each for each in Stage if each == stage), Stage.DONE), version, witnesses)
-
-    def __str__(self) -> str:
-        return ":".join(self).rstrip(":")
+@lru_cache(256)
+def _recorded(restart: Restart) -> Restart | None:
+    """The value of `Record.restart`. The copies of one source share it."""
+    return None if restart == _NO_RESTART else restart
 
 
 def data_digest(desired: Desired) -> str:
@@ -55,7 +43,7 @@ def data_digest(desired: Desired) -> str:
 
 def causes_restart(desired: Desired, record: Record | None) -> bool:
     """Whether an apply restarts the workloads. A record without a digest is that of a create, an adoption or an upgrade."""
-    return desired.policy.restart and Restart.of(record).digest not in ("", data_digest(desired))
+    return desired.policy.restart and restart_of(record).digest not in ("", data_digest(desired))
 
 
 def before_apply(desired: Desired, record: Record | None) -> Record | None:
@@ -63,27 +51,28 @@ def before_apply(desired: Desired, record: Record | None) -> Record | None:
 
     A crash can lose the record of the restart. A revert would then match the stored digests, and repair no Pod.
     """
-    restart = Restart.of(record)
+    restart = restart_of(record)
     if record is None or restart.digest == _UNKNOWN or not causes_restart(desired, record):
         return None
-    return replace(record, payload=_UNKNOWN, restart=str(restart._replace(digest=_UNKNOWN)))
+    return replace(record, payload=_UNKNOWN, restart=restart._replace(digest=_UNKNOWN))
 
 
 def with_restart(desired: Desired, before: Record | None, record: Record, version: str) -> Record:
     """The record after an apply or a skip. Until its workloads are read again, it reports what it did `before`."""
     if not desired.policy.restart:
-        return replace(record, restart="")
-    restart = Restart.of(before)
+        return replace(record, restart=None)
+    restart = restart_of(before)
     if record.reason is Reason.SUCCEEDED and record.payload == desired.digest and version:
         if causes_restart(desired, before):
-            unproven = restart.witnesses if before is not None and not before.ok else ""  # or a second bad value would pass
-            due = replace(record, restart=str(Restart(data_digest(desired), Stage.DUE, version, unproven)))
+            unproven = restart.witnesses if before is not None and not before.ok else None  # or a second bad value would pass
+            due = replace(record, restart=Restart(data_digest(desired), Stage.DUE, version, unproven))
             return unfinished(due, "its workloads are not restarted yet", waits=desired.policy.wait)
         restart = restart._replace(digest=data_digest(desired))
 
     if before is not None and record.ok and restart.stage is not Stage.DONE and before.reason in _REPORTED:
-        return replace(record, restart=str(restart), ok=before.ok, reason=before.reason, message=before.message)
-    return record if record.restart == str(restart) else replace(record, restart=str(restart))
+        return replace(record, restart=restart, ok=before.ok, reason=before.reason, message=before.message)
+    recorded = _recorded(restart)
+    return record if record.restart == recorded else replace(record, restart=recorded)
 
 
 def unfinished(record: Record, message: str, *, waits: bool) -> Record:
@@ -94,13 +83,12 @@ def unfinished(record: Record, message: str, *, waits: bool) -> Record:
 
 def after_restart(record: Record, users: Sequence[Manifest], *, waits: bool, is_in_wave: bool, others_wait: bool) -> Record:
     """The record of an applied target whose labelled `users` are all patched. Their health counts until their wave has passed."""
-    restart = Restart.of(record)
-    testing = sum(tests_data(each, record.key, restart.version) for each in users)
-    witnesses = max(testing if restart.stage is Stage.DUE else 0, int(restart.witnesses or 0))
-    awaited = replace(record, restart=str(restart._replace(stage=Stage.AWAITED, witnesses=str(witnesses))))
+    restart = restart_of(record)
+    testing = sum(tests_data(workload, record.key, restart.version) for workload in users)
+    witnesses = max(testing if restart.stage is Stage.DUE else 0, restart.witnesses or 0)
+    awaited = replace(record, restart=restart._replace(stage=Stage.AWAITED, witnesses=witnesses))
 
-    judged = ((each, judge(Ref.of(each).key, each)) for each in users if waits and not never_rolls(each))
-    if unready := [(each, health) for each, health in judged if health.reason is not Reason.SUCCEEDED]:
+    if waits and (unready := _unready_workloads(users)):
         workload, health = min(unready, key=lambda pair: pair[1].reason is not Reason.UNHEALTHY)
         others = f" ({len(unready) - 1} more of its workloads are not ready)" if unready[1:] else ""
         cause = _cause(workload, health, record.key)
@@ -113,8 +101,13 @@ def after_restart(record: Record, users: Sequence[Manifest], *, waits: bool, is_
 
     held = list(filter(None, map(why_held, users)))
     if not (waits and is_in_wave and users):
-        awaited = replace(record, restart=str(Restart(restart.digest, Stage.HELD if held else Stage.DONE)))
+        awaited = replace(record, restart=_recorded(Restart(restart.digest, Stage.HELD if held else Stage.DONE)))
     return unfinished(awaited, f"old Pods remain: {some(held)}", waits=False) if held else awaited
+
+
+def _unready_workloads(users: Sequence[Manifest]) -> list[tuple[Manifest, Health]]:
+    judged = ((workload, judge(Ref.of(workload).key, workload)) for workload in users if not never_rolls(workload))
+    return [(workload, health) for workload, health in judged if health.reason is not Reason.SUCCEEDED]
 
 
 def _cause(workload: Manifest, health: Health, target: Key) -> str:

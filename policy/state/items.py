@@ -7,7 +7,7 @@ from copyhold.apis.intent import Pace
 from copyhold.apis.meta import Key, Manifest, Ref
 from copyhold.apis.reasons import CHECKS, Reason
 from copyhold.apis.record import Record
-from copyhold.policy.state.packing import pack_seen, unpack_seen
+from copyhold.policy.state.packing import pack_restart, pack_seen, unpack_restart, unpack_seen
 from copyhold.policy.state.values import (
     cut,
     decode_change,
@@ -53,7 +53,7 @@ def _item(record: Record, limit: int) -> Manifest:
         item=record.item,
         itemDigest=record.item_digest,
         sharers=record.sharers,
-        restart=record.restart,
+        restart=pack_restart(record.restart) if record.restart else "",
         exclusive=record.exclusive,
         scope=record.scope,
         basis=record.basis,
@@ -114,7 +114,7 @@ def _record_of(item: Manifest) -> Record:
         payload=text("payload", ""),
         item_digest=text("itemDigest", ""),
         sharers=text("sharers", ""),
-        restart=intern(text("restart", "")),
+        restart=unpack_restart(item["restart"]) if "restart" in item else None,
         exclusive=intern(text("exclusive", "")),
         scope=intern(text("scope", "")),
         baseline=text("baseline", ""),

@@ -4,12 +4,17 @@ An absent part is the empty string. Any stored text is packed again unchanged, e
 """
 
 import re
+from functools import lru_cache
 
+from copyhold.apis.restart import Restart, Stage
 from copyhold.apis.seen import ConflictBasis, KeptGeneration, MissingTarget, RemovalDigest, Seen
 
 _NUMBER = re.compile(r"0|[1-9][0-9]{0,18}")  # only the form that `str` gives back
 _GENERATION = "generation"
 _MISSING = "Missing"
+_STAGES = {stage.value: stage for stage in Stage}
+
+_CACHED = 256  # many records have the same value, and share one object
 
 
 def pack_seen(seen: Seen | None) -> str:
@@ -39,3 +44,23 @@ def unpack_seen(text: str) -> Seen | None:
     if word == _GENERATION and _NUMBER.fullmatch(number):
         return KeptGeneration(int(number))
     return RemovalDigest(text)
+
+
+@lru_cache(_CACHED)
+def pack_restart(restart: Restart) -> str:
+    """The stored form of `Record.restart`."""
+    if restart.unknown_text is not None:
+        return restart.unknown_text
+    witnesses = "" if restart.witnesses is None else restart.witnesses
+    return f"{restart.digest}:{restart.stage}:{restart.version}:{witnesses}".rstrip(":")
+
+
+@lru_cache(_CACHED)
+def unpack_restart(text: str) -> Restart | None:
+    """Parse `Record.restart`. An unknown stage counts as done."""
+    if text == "":
+        return None
+    digest, stage, version, count, *_ = (text + ":::").split(":")
+    witnesses = int(count) if _NUMBER.fullmatch(count) else None
+    restart = Restart(digest, _STAGES.get(stage, Stage.DONE), version, witnesses)
+    return restart if pack_restart(restart) == text else restart._replace(unknown_text=text)

@@ -8,7 +8,7 @@ from hashlib import sha256
 from itertools import chain, repeat
 from operator import attrgetter
 from sys import intern
-from typing import Any
+from typing import Any, NamedTuple
 from zlib import compress, decompressobj
 from zlib import error as ZlibError  # noqa: N812 - the usual name style for an exception
 
@@ -18,7 +18,7 @@ from copyhold.apis.intent import Pace, Policy
 from copyhold.apis.meta import Key, Manifest, Ref
 from copyhold.apis.record import Record
 from copyhold.apis.values import value_class
-from copyhold.policy.state.packing import pack_seen, unpack_seen
+from copyhold.policy.state.packing import pack_restart, pack_seen, unpack_restart, unpack_seen
 from copyhold.policy.state.values import (
     Records,
     cut,
@@ -57,17 +57,27 @@ _COLUMNS = (
 )
 _SEEN = _COLUMNS.index("seen")
 
+
+class _Sparse(NamedTuple):
+    """A field that only some records have, and its conversion to and from a text."""
+
+    field: str
+    pack: Callable[[Any], str] | None = None  # None if the field is a text
+    unpack: Callable[[str], Any] = intern
+    absent: object = ""
+
+
 _SPARSE = {
-    "notes": "note",
-    "people": "people",
-    "baselines": "baseline",
-    "itemDigests": "item_digest",
-    "sharers": "sharers",
-    "exclusive": "exclusive",
-    "scopes": "scope",
-    "restarts": "restart",
+    "notes": _Sparse("note"),
+    "people": _Sparse("people"),
+    "baselines": _Sparse("baseline"),
+    "itemDigests": _Sparse("item_digest"),
+    "sharers": _Sparse("sharers"),
+    "exclusive": _Sparse("exclusive"),
+    "scopes": _Sparse("scope"),
+    "restarts": _Sparse("restart", pack_restart, unpack_restart, absent=None),
 }
-"""The texts that only some records have, by their keys in a shard."""
+"""The fields that only some records have, by their keys in a shard."""
 
 _DENSE = {"groups": "group_id", "items": "item", "bases": "basis"}
 """The texts that either most records have or none, by their keys in a shard."""
@@ -77,8 +87,14 @@ _FLAGS |= {"generated": 256, "original": 512, "templated": 1024, "selected": 204
 """The bits of `_flags` that are fields of a record. The others belong to its policy."""
 
 
-def _sparse(texts: Iterable[str]) -> list[tuple[int, str]]:
-    return [(at, text) for at, text in enumerate(texts) if text]
+def _sparse_texts(sparse: _Sparse, records: Sequence[Record]) -> list[tuple[int, str]]:
+    """The position and the text of each record that has this field."""
+    values = list(map(attrgetter(sparse.field), records))
+    if values.count(sparse.absent) == len(values):
+        return []
+    if sparse.pack is None:
+        return [(at, text) for at, text in enumerate(values) if text]
+    return [(at, sparse.pack(value)) for at, value in enumerate(values) if value is not None]
 
 
 def encode(name: str, number: int, records: Records) -> Shard:
@@ -97,7 +113,7 @@ def encode(name: str, number: int, records: Records) -> Shard:
     rare = {  # earlier releases ignore them
         "changes": [(at, encode_change(record.change)) for at, record in enumerate(ordered) if record.change],
         "ends": [(at, record.policy.until) for at, record in enumerate(ordered) if record.policy.until],
-        **{key: _sparse(map(attrgetter(field), ordered)) for key, field in _SPARSE.items()},
+        **{key: _sparse_texts(sparse, ordered) for key, sparse in _SPARSE.items()},
         **{key: texts for key, texts in dense.items() if any(texts)},
     }
     raw = orjson.dumps(
@@ -173,7 +189,9 @@ def _records(body: Manifest) -> list[Record]:
     column |= {name: [value & bit != 0 for value in flags] for name, bit in _FLAGS.items()}
     if changes := body.get("changes"):
         column["change"] = _filled(changes, decode_change, [None] * len(flags))
-    column |= {name: _filled(body[key], intern, [""] * len(flags)) for key, name in _SPARSE.items() if key in body}
+    for key, sparse in _SPARSE.items():
+        if key in body:
+            column[sparse.field] = _filled(body[key], sparse.unpack, [sparse.absent] * len(flags))
     return list(map(Record, *(column.get(each.name, repeat(each.default)) for each in fields(Record)), strict=False))
 
 

@@ -11,6 +11,7 @@ from copyhold.apis.intent import Creation, Deletion, Pace, Policy, Protection
 from copyhold.apis.meta import Ref
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import PendingChange, Record
+from copyhold.apis.restart import Restart, Stage
 from copyhold.apis.seen import ConflictBasis
 from copyhold.policy.state.items import records_of, status_items
 from copyhold.policy.state.shards import decode, encode
@@ -58,7 +59,7 @@ STORED = {
     "seen": ConflictBasis("digest", "7", "force"),
     "scope": "Tenant",
     "exclusive": "digests",
-    "restart": "digest:due:7",
+    "restart": Restart("digest", Stage.DUE, "7", 0),
     "ref": Ref("apps", "v2", "Deployment", "solar", "web"),
     "reason": Reason.FOREIGN,
     "policy": Policy(**STORED_POLICY),

@@ -7,12 +7,14 @@ import pytest
 from copyhold.apis.meta import Key, Ref
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
+from copyhold.apis.restart import Restart, Stage
 from copyhold.manager.apimachinery.kinds.names import qualified
-from copyhold.policy.restart.progress import Restart, Stage, after_restart
+from copyhold.policy.restart.progress import after_restart, restart_of
 from copyhold.policy.restart.workloads import annotation_key, restart_patch, uses, why_held
 
 SECRET, CONFIG_MAP = Key("", "Secret", "shop", "db"), Key("", "ConfigMap", "shop", "db")
 DB = {"name": "db"}
+DUE = Restart("abc", Stage.DUE, "7")
 APPLIED = Record(Ref("", "v1", "Secret", "shop", "db"), "secrets", False, "shop", "", ok=True, reason=Reason.SUCCEEDED)
 
 
@@ -91,8 +93,8 @@ HEALTHY = workload("StatefulSet", replicas=0, status={"observedGeneration": 2})
     ],
 )
 def test_the_workloads_count_only_with_wait_and_until_their_wave_has_passed(users, waits, is_in_wave, expected):
-    record = after_restart(replace(APPLIED, restart="abc:due:7"), users, waits=waits, is_in_wave=is_in_wave, others_wait=True)
-    assert (record.ok, record.reason, Restart.of(record)[:2]) == (*expected[:2], ("abc", expected[2]))
+    record = after_restart(replace(APPLIED, restart=DUE), users, waits=waits, is_in_wave=is_in_wave, others_wait=True)
+    assert (record.ok, record.reason, restart_of(record)[:2]) == (*expected[:2], ("abc", expected[2]))
 
 
 def restarted(version="7", **spec):
@@ -114,7 +116,7 @@ def restarted(version="7", **spec):
     ],
 )
 def test_a_canary_does_not_pass_because_its_team_has_stopped_the_restart(users, passes):
-    awaited = after_restart(replace(APPLIED, restart="abc:due:7"), [restarted()], waits=True, is_in_wave=True, others_wait=True)
+    awaited = after_restart(replace(APPLIED, restart=DUE), [restarted()], waits=True, is_in_wave=True, others_wait=True)
     assert after_restart(awaited, users, waits=True, is_in_wave=True, others_wait=True).ok == passes
     assert after_restart(awaited, users, waits=True, is_in_wave=False, others_wait=True).ok
     assert after_restart(awaited, users, waits=True, is_in_wave=True, others_wait=False).ok

@@ -9,6 +9,7 @@ from copyhold.apis.meta import RESTART_MANAGER, Key, Manifest
 from copyhold.apis.problems import Forbidden, Gone, Invalid, Problem, Unavailable
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
+from copyhold.apis.restart import Stage
 from copyhold.apis.values import value_class
 from copyhold.manager.common.pacing import gathered
 from copyhold.manager.common.source_budget import READING, SourceBudget
@@ -20,7 +21,7 @@ from copyhold.manager.reconcile.write.health import POLL_PERIOD
 from copyhold.policy.kube.timestamps import parse_time
 from copyhold.policy.memory import MIB
 from copyhold.policy.plan.decision import Decision, Verb
-from copyhold.policy.restart.progress import Restart, Stage, after_restart, before_apply, unfinished, with_restart
+from copyhold.policy.restart.progress import after_restart, before_apply, restart_of, unfinished, with_restart
 from copyhold.policy.restart.workloads import KINDS, RESTARTER, SELECTOR, restart_patch, title, uses
 from copyhold.policy.rollout.progress import Phase
 
@@ -68,7 +69,7 @@ class Restarts:
         live = outcome.live or outcome.decision.item.live
         reported = with_restart(desired, before, record, live.version if live else "")
         self._state.put(record.key, reported)
-        stage = Restart.of(reported).stage
+        stage = restart_of(reported).stage
         if record.ok and record.reason is not Reason.TERMINATING and stage is not Stage.DONE:
             # A team's later deployment must not make the parent unready.
             has_passed = stage is not Stage.DUE and reported.ok and not self._is_in_wave(record)
@@ -77,7 +78,7 @@ class Restarts:
     def repeat(self, keys: Iterable[Key]) -> None:
         """Make `run` read the healthy workloads of these targets again."""
         for record in map(self._state.records.__getitem__, keys):
-            if record.restart and record.reason is Reason.SUCCEEDED and Restart.of(record).stage is Stage.AWAITED:
+            if record.restart and record.reason is Reason.SUCCEEDED and restart_of(record).stage is Stage.AWAITED:
                 self._add(record, record, waits=True)
 
     def _add(self, applied: Record, reported: Record, *, waits: bool) -> None:
@@ -97,7 +98,7 @@ class Restarts:
         return failures
 
     async def _restart(self, namespace: str, targets: Sequence[_Unfinished], result: Result) -> list[tuple[str, Problem]]:
-        restarts = {each.applied.key: Restart.of(each.applied) for each in targets}
+        restarts = {each.applied.key: restart_of(each.applied) for each in targets}
         versions = {key: restart.version for key, restart in restarts.items() if restart.stage is Stage.DUE}
         try:
             workloads = await self._list(namespace)
@@ -120,7 +121,7 @@ class Restarts:
                 others_wait=bool(self._state.rollout and self._state.rollout.progress.pending),
             )
             self._put(target, record)
-            if Restart.of(record).stage is Stage.AWAITED:
+            if restart_of(record).stage is Stage.AWAITED:
                 age = (self._ctx.clock.now() - parse_time(record.last_apply)).total_seconds()
                 result.requeue_after(record.part, min(max(age / 4, FIRST_POLL), POLL_PERIOD))
         return failures
@@ -161,7 +162,7 @@ class Restarts:
 
     def _failed(self, target: _Unfinished, problem: Problem) -> tuple[str, Problem]:
         """Record a problem. A transient failure of a read keeps the health, or the wave would need another interval."""
-        if not isinstance(problem, Unavailable) or Restart.of(target.applied).stage is Stage.DUE:
+        if not isinstance(problem, Unavailable) or restart_of(target.applied).stage is Stage.DUE:
             self._put(target, unfinished(target.applied, str(problem), waits=target.waits))
         return target.applied.part, problem
 
