@@ -37,6 +37,26 @@ class PendingChange(NamedTuple):
 
 
 @value_class
+class YieldedFields:
+    """The fields of a parent after an apply that has left some of them to exceptions."""
+
+    entry: str  # digest of the parent's managedFields entry
+    exceptions: str  # digest of the state of those exceptions
+
+
+@value_class
+class FinishedJob:
+    """A Job that Kubernetes has deleted after its run. It has no fields any more (`policy.plan.postponing.finished_jobs`)."""
+
+    ending: str  # the value of an `Ending`; a later release may store other words
+    digest: str  # of the manifest and the namespace's UID
+
+
+type AppliedFields = str | YieldedFields | FinishedJob
+"""The digest of the parent's managedFields entry. The other types never equal the digest of a live entry."""
+
+
+@value_class
 class Record:
     """One target of one parent. Times are RFC 3339 in UTC, digests are short hex strings, and "" means unknown or never."""
 
@@ -51,7 +71,7 @@ class Record:
     created: bool = False  # the server responded with 201, or the parent has joined the object of a related parent
     pending: bool = False  # a write may have been sent and its result is unknown; resolved from managedFields
     payload: str = ""  # digest of the applied manifest
-    fields: str = ""  # digest of the parent's managedFields entry after that apply; for a Job, see `cleaned_up.py`
+    fields: AppliedFields = ""  # what the parent owned after that apply
     seen: Seen | None = None  # what the reason depends on, such as the state in which a conflict arose
     last_apply: str = ""
     ok: bool = False
@@ -79,14 +99,16 @@ class Record:
     exclusive: str = ""  # digests of the protected fields of an adopted object that were once the parent's alone
 
     @property
-    def entry(self) -> str:
-        """`fields` without the state of the exceptions to which the parent has yielded."""
-        return self.fields.partition("+")[0]
+    def entry(self) -> str | None:
+        """The digest of the parent's managedFields entry after the last apply. A finished Job has none."""
+        if isinstance(self.fields, str):
+            return self.fields
+        return self.fields.entry if isinstance(self.fields, YieldedFields) else None
 
     @property
     def has_yielded(self) -> bool:
         """Whether the last apply has left fields to an exception. An earlier release has stored only the reason."""
-        return self.entry != self.fields or self.reason == Reason.OVERRIDDEN
+        return isinstance(self.fields, YieldedFields) or self.reason == Reason.OVERRIDDEN
 
     @property
     def conflict(self) -> ConflictBasis | None:

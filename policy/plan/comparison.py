@@ -1,6 +1,7 @@
 """Compares an object that a parent manages with its record and its desired state."""
 
 from copyhold.apis.reasons import Reason
+from copyhold.apis.record import Record, YieldedFields
 from copyhold.policy.plan.decision import Item, Owner
 from copyhold.policy.plan.ownership.provenance import restored_origin
 from copyhold.policy.ssa.dropped import has_dropped_keys
@@ -25,10 +26,7 @@ def compare(item: Item, desired: Desired, live: Live, owner: Owner, *, created: 
     mine = live.held_by(owner.manager)
     if mine is None:
         return Reason.DRIFTED if repairs else Reason.UNCHANGED
-    expected = mine.fields
-    # An upgrade rewrites no target, so a record without the state of the exceptions stays until they have ended.
-    if record.has_yielded and (record.entry != record.fields or not any(each.active for each in item.overrides)):
-        expected = yielding_fields(item, live, mine)
+    expected = yielding_fields(item, live, mine) if record.has_yielded and _compares_exceptions(record, item) else mine.fields
     drifted = record.fields != expected or (mine.mark == "created") != created
     if repairs and drifted:
         return Reason.DRIFTED
@@ -42,11 +40,17 @@ def compare(item: Item, desired: Desired, live: Live, owner: Owner, *, created: 
     return Reason.DRIFTED if differs else Reason.UNCHANGED
 
 
-def yielding_fields(item: Item, live: Live, mine: Holding) -> str:
+def _compares_exceptions(record: Record, item: Item) -> bool:
+    """An upgrade rewrites no target, so a record without the state of the exceptions stays until they have ended."""
+    return isinstance(record.fields, YieldedFields) or not any(override.active for override in item.overrides)
+
+
+def yielding_fields(item: Item, live: Live, mine: Holding) -> YieldedFields:
     """`Record.fields` after an apply that has yielded to exceptions. It changes if one ends, or loses a field to a client."""
     forces = item.desired is not None and item.desired.policy.force
     active = [override.hold.parent for override in item.overrides if override.active]
-    return f"{mine.fields}+{digest_of([forces, sorted(active), sorted(hold.exception_record for hold in live.holdings)])}"
+    exception_records = sorted(hold.exception_record for hold in live.holdings)
+    return YieldedFields(mine.fields, digest_of([forces, sorted(active), exception_records]))
 
 
 def metadata_differs(item: Item, desired: Desired, mine: Holding, owner: Owner) -> bool:

@@ -7,7 +7,7 @@ from copyhold.apis.intent import Pace
 from copyhold.apis.meta import Key, Manifest, Ref
 from copyhold.apis.reasons import CHECKS, Reason
 from copyhold.apis.record import Record
-from copyhold.policy.state.packing import pack_restart, pack_seen, unpack_restart, unpack_seen
+from copyhold.policy.state.packing import pack_fields, pack_restart, pack_seen, unpack_fields, unpack_restart, unpack_seen
 from copyhold.policy.state.values import (
     cut,
     decode_change,
@@ -66,7 +66,7 @@ def _item(record: Record, limit: int) -> Manifest:
         people=record.people,
         payload=record.payload,
         baseline=record.baseline,
-        fields=record.fields,
+        fields=pack_fields(record.fields),
         seen=pack_seen(record.seen),
     )
     item["status"] = {"type": "Ready", "status": ready_status(record), "reason": str(record.reason)} | non_empty(
@@ -118,7 +118,7 @@ def _record_of(item: Manifest) -> Record:
         exclusive=intern(text("exclusive", "")),
         scope=intern(text("scope", "")),
         baseline=text("baseline", ""),
-        fields=text("fields", ""),
+        fields=unpack_fields(text("fields", "")),
         seen=unpack_seen(text("seen", "")),
         last_apply=intern(status.get("lastApply", "")),
         ok=status["status"] == "True",

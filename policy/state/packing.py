@@ -4,8 +4,10 @@ An absent part is the empty string. Any stored text is packed again unchanged, e
 """
 
 import re
+from collections.abc import Sequence
 from functools import lru_cache
 
+from copyhold.apis.record import AppliedFields, FinishedJob, YieldedFields
 from copyhold.apis.restart import Restart, Stage
 from copyhold.apis.seen import ConflictBasis, KeptGeneration, MissingTarget, RemovalDigest, Seen
 
@@ -15,6 +17,30 @@ _MISSING = "Missing"
 _STAGES = {stage.value: stage for stage in Stage}
 
 _CACHED = 256  # many records have the same value, and share one object
+
+
+def pack_fields(fields: AppliedFields) -> str:
+    """The stored form of `Record.fields`."""
+    if isinstance(fields, str):
+        return fields
+    if isinstance(fields, YieldedFields):
+        return f"{fields.entry}+{fields.exceptions}"
+    return f"{fields.ending}/{fields.digest}"
+
+
+def unpack_fields(text: str) -> AppliedFields:
+    """Parse `Record.fields`. An unknown text counts as a digest, which matches no entry."""
+    if "+" in text:
+        return YieldedFields(*text.split("+", 1))
+    if "/" in text[1:]:
+        return FinishedJob(*text.rsplit("/", 1))
+    return text
+
+
+def unpack_all_fields(texts: Sequence[str]) -> Sequence[AppliedFields]:
+    """Parse a column of a shard. It usually has only digests, which one search shows."""
+    joined = "".join(texts)
+    return list(map(unpack_fields, texts)) if "+" in joined or "/" in joined else texts
 
 
 def pack_seen(seen: Seen | None) -> str:

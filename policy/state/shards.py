@@ -18,7 +18,7 @@ from copyhold.apis.intent import Pace, Policy
 from copyhold.apis.meta import Key, Manifest, Ref
 from copyhold.apis.record import Record
 from copyhold.apis.values import value_class
-from copyhold.policy.state.packing import pack_restart, pack_seen, unpack_restart, unpack_seen
+from copyhold.policy.state.packing import pack_fields, pack_restart, pack_seen, unpack_all_fields, unpack_restart, unpack_seen
 from copyhold.policy.state.values import (
     Records,
     cut,
@@ -55,6 +55,7 @@ _COLUMNS = (
     # The column of flags is inserted here.
     *("ref.name", "uid", "payload", "fields", "seen", "last_apply", "gone"),
 )
+_FIELDS = _COLUMNS.index("fields")
 _SEEN = _COLUMNS.index("seen")
 
 
@@ -106,6 +107,7 @@ def encode(name: str, number: int, records: Records) -> Shard:
     table: dict[str, int] = {}
     if ordered:
         columns[TABLED - 1] = [message and cut(message, limit) for message in columns[TABLED - 1]]
+        columns[_FIELDS] = [value if type(value) is str else pack_fields(value) for value in columns[_FIELDS]]
         columns[_SEEN] = [pack_seen(seen) if seen else "" for seen in columns[_SEEN]]
         table = {text: at for at, text in enumerate(dict.fromkeys(chain.from_iterable(zip(*columns[:TABLED], strict=True))))}
         columns[:TABLED] = [*(list(map(table.__getitem__, column)) for column in columns[:TABLED]), list(map(_flags, ordered))]
@@ -175,7 +177,7 @@ def _records(body: Manifest) -> list[Record]:
     stored, strings = body["columns"], body["strings"]
     flags = stored[TABLED]
     tabled = [list(map(strings.__getitem__, indexes)) for indexes in stored[:TABLED]]
-    column: dict[str, list[Any]] = dict(zip(_COLUMNS, [*tabled, *stored[TABLED + 1 :]], strict=True))
+    column: dict[str, Sequence[Any]] = dict(zip(_COLUMNS, [*tabled, *stored[TABLED + 1 :]], strict=True))
     column |= {name: body[key] for key, name in _DENSE.items() if body.get(key)}
     if any(len(values) != len(flags) for values in column.values()):
         raise ValueError("the columns differ in length")
@@ -184,6 +186,7 @@ def _records(body: Manifest) -> list[Record]:
         column[name] = list(map(intern, column[name]))
     column["ref"] = list(map(Ref, *(column[f"ref.{each.name}"] for each in fields(Ref)), strict=True))
     column["policy"] = list(map(_policy, column["policy.creation"], column["policy.deletion"], flags, strict=True))
+    column["fields"] = unpack_all_fields(column["fields"])
     column["seen"] = [unpack_seen(text) if text else None for text in column["seen"]]
     column["reason"] = list(map(parse_reason, column["reason"]))
     column |= {name: [value & bit != 0 for value in flags] for name, bit in _FLAGS.items()}

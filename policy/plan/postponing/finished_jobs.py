@@ -1,6 +1,6 @@
 """Keeps a Job with `ttlSecondsAfterFinished` from running again after Kubernetes has deleted it.
 
-Such a Job owns no fields any more, so `Record.fields` stores `<ending>/<digest>`. The digest covers the manifest and the
+Such a Job owns no fields any more, so `Record.fields` is a `FinishedJob`. Its digest covers the manifest and the
 namespace's UID. Unlike the payload digest, it does not change with the policy or the ServiceAccount.
 """
 
@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from copyhold.apis.meta import FAIL_SAFE_PREFIX, Manifest, text_at
 from copyhold.apis.reasons import Reason
-from copyhold.apis.record import Record
+from copyhold.apis.record import FinishedJob, Record
 from copyhold.policy.kube.jobs import JOB, Ending
 from copyhold.policy.plan.decision import Decision, Verb
 from copyhold.policy.ssa.payload import Desired, digest_of
@@ -45,13 +45,14 @@ def unless_cleaned_up(decision: Decision, endings: Callable[[str], Ending], name
 
     namespace_uid = text_at(namespaces.get(item.key.namespace, {}), "metadata", "uid")
     digest = digest_of([desired.manifest, namespace_uid])
-    stored, _, earlier = record.fields.rpartition("/")
-    changed = earlier != digest if stored else record.payload != desired.digest
+    finished = record.fields if isinstance(record.fields, FinishedJob) else None
+    changed = finished.digest != digest if finished else record.payload != desired.digest
     if changed:
         return replace(decision, reason=Reason.CHANGED) if decision.verb == Verb.CREATE else decision
 
-    ending = _ending(desired, record, endings(record.uid), _STORED.get(stored, Ending.UNKNOWN))
-    item = replace(item, record=replace(record, fields=f"{ending}/{digest}", payload=desired.digest))
+    stored = _STORED.get(finished.ending, Ending.UNKNOWN) if finished else Ending.UNKNOWN
+    ending = _ending(desired, record, endings(record.uid), stored)
+    item = replace(item, record=replace(record, fields=FinishedJob(ending.value, digest), payload=desired.digest))
     if ending is Ending.UNFINISHED:
         return replace(decision, item=item)
 
