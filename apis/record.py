@@ -1,6 +1,9 @@
 """The inventory record of a target. It is enough to prune the target without templates, context, CEL or discovery."""
 
+from collections.abc import Iterable
 from dataclasses import field, replace
+from functools import lru_cache
+from sys import intern
 from typing import NamedTuple
 
 from copyhold.apis import parts
@@ -34,6 +37,31 @@ class PendingChange(NamedTuple):
     waves: bool = False  # a rollout has withdrawn it, so its removal waits for its wave
     follows: bool = False  # only a change of an object in its own namespace has withdrawn it
     missing: str = ""  # when it began to wait for the return of its source
+
+
+class Sharer(NamedTuple):
+    """A unit, or an item in a unit, that renders a shared role, binding or Secret."""
+
+    tenant: str
+    namespace: str
+    item: str  # a digest, "" for the groups without `forEach`, or `parts.SEVERAL` if the items are too many
+
+
+type Sharers = tuple[Sharer | str, ...]
+"""The sharers in order. A string is a stored entry that this release does not understand."""
+
+type Digests = tuple[str, ...]
+"""Short digests in order."""
+
+
+def shared_digests(digests: Iterable[str]) -> Digests:
+    """The digests in order. Many records have the same ones, and share the result."""
+    return _shared(tuple(sorted(digests)))
+
+
+@lru_cache(256)
+def _shared(digests: Digests) -> Digests:
+    return tuple(map(intern, digests))
 
 
 @value_class
@@ -86,17 +114,17 @@ class Record:
     generated: bool = False  # a Secret or ConfigMap with a condition, whose values may exist nowhere else
     original: bool = False  # only with `creation: TakeOver`: the object did not exist, so it was not taken over
     note: str = ""  # what a takeover has left with other clients
-    people: str = ""  # digests of the users and groups that the parent has applied to a binding (`policy.plan.subjects`)
+    people: Digests | None = None  # the users and groups that the parent has applied to a binding; None if they are unknown
     baseline: str = ""  # during a rollout: `payload` before its start (`policy.rollout.baseline`)
     item: str = ""  # the item of `forEach` that it was rendered for (`apis.parts`)
     item_digest: str = ""  # `ItemDigest`, if the item belongs to the unit
-    sharers: str = ""  # the units and items that share a role, a binding or a Secret (`policy.render.producers.recorded`)
+    sharers: Sharers | None = None  # only for a role, a binding or a Secret; None if they are too many or unknown
     scope: str = ""  # the `spec.scope` to which `unit` refers; only for a role, a binding or a Secret
     templated: bool = False  # a CRD that an instance may delete, because it is known not to come from a `crds/` folder
     selected: bool = False  # its name comes from a source selector or an item, so a tenant may have chosen it
     delayed: bool = False  # with the reason ConditionNotMet: a write is due, and waits for a condition on `now`
     restart: Restart | None = None  # only with `policy.restart`
-    exclusive: str = ""  # digests of the protected fields of an adopted object that were once the parent's alone
+    exclusive: Digests | None = None  # the protected fields of an adopted object that were once the parent's alone
 
     @property
     def entry(self) -> str | None:

@@ -7,7 +7,7 @@ from copyhold.apis.instance_keys import OUTPUT_FINALIZER
 from copyhold.apis.meta import Key
 from copyhold.apis.problems import Problem
 from copyhold.apis.reasons import Reason
-from copyhold.apis.record import Record
+from copyhold.apis.record import Digests, Record
 from copyhold.apis.traits import Traits, traits_of
 from copyhold.apis.values import value_class
 from copyhold.policy.plan.peers import Peer, Precedence, Proof
@@ -112,10 +112,12 @@ class Item:
         return replace(self, peers=tuple(peers))
 
     @property
-    def exclusive(self) -> str:
+    def exclusive(self) -> Digests:
         """`Record.exclusive`, if it is about the live object."""
         record = self.record
-        return record.exclusive if record is not None and self.live is not None and record.uid == self.live.uid else ""
+        if record is None or self.live is None or record.uid != self.live.uid:
+            return ()
+        return record.exclusive or ()
 
     @property
     def managed_by(self) -> tuple[Holding, ...]:

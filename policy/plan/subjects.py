@@ -2,12 +2,11 @@
 
 from collections.abc import Iterable, Mapping, Set
 from math import inf
-from sys import intern
 from typing import NamedTuple
 
 from copyhold.apis.intent import Deletion
 from copyhold.apis.meta import Key, Manifest, text_at
-from copyhold.apis.record import Record
+from copyhold.apis.record import Digests, Record, shared_digests
 from copyhold.apis.values import value_class
 from copyhold.policy.kube.contents import is_binding
 from copyhold.policy.plan.apply_body import has_merged
@@ -26,8 +25,6 @@ MAX_RECORDED = 50
 
 EDITOR = "copyhold-edited-subjects"
 """The field manager of subjects that a user has edited. If the parent owned them, its next apply would undo the edit."""
-
-_NO_PEOPLE = "none"
 
 
 class Person(NamedTuple):
@@ -97,38 +94,36 @@ def _is_edited(found: Manifest) -> bool:
     return not all(manager.startswith(MANAGER_PREFIX) for manager in managers)
 
 
-def recorded_people(applied: Desired, owner: Owner) -> str:
+def recorded_people(applied: Desired, owner: Owner) -> Digests | None:
     """`Record.people` after an apply."""
     if not is_binding(applied.key) or not owner.traits.has_groups:
-        return ""
+        return None
     people = set(filter(None, map(_person, applied.manifest.get("subjects") or ())))
-    return _joined({person.digest for person in people}) if len(people) <= MAX_RECORDED else ""
+    return shared_digests({person.digest for person in people}) if len(people) <= MAX_RECORDED else None
 
 
 def revokes_people(record: Record) -> bool:
     """Whether the removal of this target is known to end the access of a user or a group."""
-    return record.people not in ("", _NO_PEOPLE) and record.policy.deletion is Deletion.REMOVE
+    return bool(record.people) and record.policy.deletion is Deletion.REMOVE
 
 
 def loses_people(record: Record, desired: Desired, owner: Owner) -> bool:
     """Whether a manifest may lack one of the applied people. A large binding does not record them."""
-    if not record.people:
+    if record.people is None:
         return is_binding(record.key) and bool(record.uid)
-    return not set(record.people.split()) <= {_NO_PEOPLE, *recorded_people(desired, owner).split()}
+    return not set(record.people).issubset(recorded_people(desired, owner) or ())
 
 
-def recorded_without(record: Record, removed: Set[Person]) -> str:
+def recorded_without(record: Record, removed: Set[Person]) -> Digests | None:
     """`Record.people` after a removal. A user may add these people again."""
-    return record.people and _joined(set(record.people.split()) - {person.digest for person in removed})
-
-
-def _joined(digests: Set[str]) -> str:
-    return intern(" ".join(sorted(digests))) or _NO_PEOPLE
+    if record.people is None:
+        return None
+    return shared_digests(set(record.people) - {person.digest for person in removed})
 
 
 def granted(record: Record, people: Set[Person]) -> frozenset[Person]:
     """Those of the people whom the parent is known to have applied."""
-    digests = record.people.split()
+    digests = record.people or ()
     return frozenset(person for person in people if person.digest in digests)
 
 
@@ -136,7 +131,7 @@ def removable_by_controller(found: Manifest, record: Record, people: frozenset[P
     """Those of the people whom the controller may remove with its own permissions: it only undoes the parent's grants."""
     if not owner.traits.in_controller or observe(found).held_by(owner.manager) is None:
         return frozenset()
-    if record.people:
+    if record.people is not None:
         return granted(record, people)
     return people if record.created and not _is_edited(found) else frozenset()
 

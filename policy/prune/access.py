@@ -116,7 +116,7 @@ class AccessRule:
 
         condition_is_false = decision.item.condition is False
         client_controls_subjects = condition_is_false and subjects.owned_by_client and not decision.forces
-        if record.people and (condition_is_false or subjects.owned_by_client):
+        if record.people is not None and (condition_is_false or subjects.owned_by_client):
             withdrawn = granted(record, withdrawn)
         elif client_controls_subjects:
             return Verdict()
@@ -132,7 +132,7 @@ class AccessRule:
 
     def _divide(self, unfinished: Unfinished, record: Record, withdrawn: frozenset[Person], *, owned_by_client: bool) -> Verdict:
         decision, cause = unfinished
-        if decision.item.condition is False and not record.people:
+        if decision.item.condition is False and record.people is None:
             return Verdict(waiting=Revocation(withdrawn, Reason.CONDITION_NOT_MET, _UNMET))
         if decision.item.desired is None and decision.key in self.inventory.unmatched:
             cause = Reason.ORPHAN_UNMATCHED
@@ -140,7 +140,7 @@ class AccessRule:
             cause = Reason.UNRESOLVED
         if cause == Reason.PRUNE_BLOCKED:
             if self._groups.is_deselected(record, self.has_left):
-                can_end = bool(record.people or not owned_by_client)
+                can_end = record.people is not None or not owned_by_client
                 leavers = frozenset(person for person in withdrawn if can_end and not self._groups.may_name(person.name))
                 return Verdict(leavers, Revocation(withdrawn - leavers, cause, _WAITS[cause]) if withdrawn - leavers else None)
         elif cause in _WAITS:
@@ -148,7 +148,7 @@ class AccessRule:
         if decision.item.desired is None and (why := self.why_reserved(record)):
             remedy = "confirm the removal with the digest in the condition PruneBlocked"
             return Verdict(waiting=Revocation(withdrawn, Reason.CONFIRMATION_PENDING, f"{why}: {remedy}"))
-        if owned_by_client and not record.people:
+        if owned_by_client and record.people is None:
             return Verdict(waiting=Revocation(withdrawn, Reason.FIELD_TAKEN, _TAKEN))
         if cause == Reason.HANDOVER_PENDING and self._is_new_transfer(record):
             return Verdict(waiting=Revocation(withdrawn, cause, f"another parent has {SHORT_WAIT:.0f} s to take it over"))

@@ -3,6 +3,7 @@
 from collections.abc import Collection
 
 from copyhold.apis.meta import Manifest
+from copyhold.apis.record import Digests, shared_digests
 from copyhold.policy.ssa.entries import entries_of, is_own, own_entry, unknown_entry
 from copyhold.policy.ssa.field_sets import Field, Fields, containers_of, fields_of, named, with_ancestors, within
 from copyhold.policy.ssa.field_values import value_at
@@ -28,7 +29,7 @@ def over_local_parents(found: Manifest, desired: Desired, holder: str, local: Co
 
 
 def over_co_owners(
-    found: Manifest, desired: Desired, holder: str, parents: Collection[str], *, locked: bool, only: str | None = None
+    found: Manifest, desired: Desired, holder: str, parents: Collection[str], *, locked: bool, only: Digests | None = None
 ) -> Transfer:
     """The transfer from the clients that own a protected field beside the parent, apart from the other `parents`.
 
@@ -49,7 +50,7 @@ def over_co_owners(
     return Transfer(passing, previous=frozenset(owners), from_subresources=True)
 
 
-def exclusive_fields(found: Manifest, holder: str, earlier: str) -> str:
+def exclusive_fields(found: Manifest, holder: str, earlier: Digests) -> Digests:
     """The digests of the parent's fields that no client owns, or that are in the `earlier` result.
 
     A client that owns one of them later has come after the parent. managedFields cannot show that, because users can edit them.
@@ -59,12 +60,12 @@ def exclusive_fields(found: Manifest, holder: str, earlier: str) -> str:
     clients = (entry for entry in entries_of(found) if not entry.get("manager", "").startswith(MANAGER_PREFIX))
     yielded = fields_of(*filter(is_permit, entries_of(found)))
     exclusive = (applied - fields_of(*clients)) | among_digests(applied | yielded, earlier)
-    return " ".join(sorted(map(_digest, exclusive))[:MAX_EXCLUSIVE])
+    return shared_digests(sorted(map(_digest, exclusive))[:MAX_EXCLUSIVE])
 
 
-def among_digests(fields: Fields, digests: str) -> Fields:
+def among_digests(fields: Fields, digests: Digests) -> Fields:
     """Those of the fields that are in a result of `exclusive_fields`."""
-    known = set(digests.split())
+    known = set(digests)
     return frozenset(field for field in fields if _digest(field) in known)
 
 

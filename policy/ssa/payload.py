@@ -32,7 +32,7 @@ from copyhold.apis.meta import (
     Manifest,
     Ref,
 )
-from copyhold.apis.record import SHARED_SOURCES
+from copyhold.apis.record import SHARED_SOURCES, Sharers
 from copyhold.apis.values import value_class
 from copyhold.policy.kube.cluster_objects import belongs_to_cluster
 from copyhold.policy.kube.contents import STORAGE_KINDS, is_generated, is_stateless
@@ -117,7 +117,7 @@ class Desired:
     lineage: Lineage = NO_LINEAGE  # not part of `digest`, so that it starts no rollout
     item: str = ""  # `Record.item`
     item_digest: str = ""  # `Record.item_digest`
-    sharers: str = ""  # `Record.sharers`
+    sharers: Sharers | None = None  # `Record.sharers`
     scope: str = ""  # `Record.scope`
     templated: bool = False  # `Record.templated`
     selected: bool = False  # `Record.selected`

@@ -7,7 +7,20 @@ from copyhold.apis.intent import Pace
 from copyhold.apis.meta import Key, Manifest, Ref
 from copyhold.apis.reasons import CHECKS, Reason
 from copyhold.apis.record import Record
-from copyhold.policy.state.packing import pack_fields, pack_restart, pack_seen, unpack_fields, unpack_restart, unpack_seen
+from copyhold.policy.state.packing import (
+    pack_digests,
+    pack_fields,
+    pack_people,
+    pack_restart,
+    pack_seen,
+    pack_sharers,
+    unpack_digests,
+    unpack_fields,
+    unpack_people,
+    unpack_restart,
+    unpack_seen,
+    unpack_sharers,
+)
 from copyhold.policy.state.values import (
     cut,
     decode_change,
@@ -52,9 +65,9 @@ def _item(record: Record, limit: int) -> Manifest:
         resourceGroup=record.group_id,
         item=record.item,
         itemDigest=record.item_digest,
-        sharers=record.sharers,
+        sharers=pack_sharers(record.sharers) if record.sharers else "",
         restart=pack_restart(record.restart) if record.restart else "",
-        exclusive=record.exclusive,
+        exclusive=pack_digests(record.exclusive) if record.exclusive else "",
         scope=record.scope,
         basis=record.basis,
         generated=record.generated,
@@ -63,7 +76,7 @@ def _item(record: Record, limit: int) -> Manifest:
         selected=record.selected,
         delayed=record.delayed,
         note=record.note,
-        people=record.people,
+        people="" if record.people is None else pack_people(record.people),
         payload=record.payload,
         baseline=record.baseline,
         fields=pack_fields(record.fields),
@@ -113,9 +126,9 @@ def _record_of(item: Manifest) -> Record:
         pending=status.get("pending", False),
         payload=text("payload", ""),
         item_digest=text("itemDigest", ""),
-        sharers=text("sharers", ""),
+        sharers=unpack_sharers(item["sharers"]) if "sharers" in item else None,
         restart=unpack_restart(item["restart"]) if "restart" in item else None,
-        exclusive=intern(text("exclusive", "")),
+        exclusive=unpack_digests(item["exclusive"]) if "exclusive" in item else None,
         scope=intern(text("scope", "")),
         baseline=text("baseline", ""),
         fields=unpack_fields(text("fields", "")),
@@ -135,7 +148,7 @@ def _record_of(item: Manifest) -> Record:
         selected=text("selected", False),
         delayed=text("delayed", False),
         note=intern(text("note", "")),
-        people=intern(text("people", "")),
+        people=unpack_people(item["people"]) if "people" in item else None,
     )
     return with_until(record, policy["until"]) if "until" in policy else record
 

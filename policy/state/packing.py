@@ -6,14 +6,16 @@ An absent part is the empty string. Any stored text is packed again unchanged, e
 import re
 from collections.abc import Sequence
 from functools import lru_cache
+from sys import intern
 
-from copyhold.apis.record import AppliedFields, FinishedJob, YieldedFields
+from copyhold.apis.record import AppliedFields, Digests, FinishedJob, Sharer, Sharers, YieldedFields
 from copyhold.apis.restart import Restart, Stage
 from copyhold.apis.seen import ConflictBasis, KeptGeneration, MissingTarget, RemovalDigest, Seen
 
 _NUMBER = re.compile(r"0|[1-9][0-9]{0,18}")  # only the form that `str` gives back
 _GENERATION = "generation"
 _MISSING = "Missing"
+_NO_PEOPLE = "none"
 _STAGES = {stage.value: stage for stage in Stage}
 
 _CACHED = 256  # many records have the same value, and share one object
@@ -90,3 +92,39 @@ def unpack_restart(text: str) -> Restart | None:
     witnesses = int(count) if _NUMBER.fullmatch(count) else None
     restart = Restart(digest, _STAGES.get(stage, Stage.DONE), version, witnesses)
     return restart if pack_restart(restart) == text else restart._replace(unknown_text=text)
+
+
+def pack_digests(digests: Digests) -> str:
+    """The stored form of `Record.exclusive`."""
+    return " ".join(digests)
+
+
+@lru_cache(_CACHED)
+def unpack_digests(text: str) -> Digests | None:
+    """Parse `Record.exclusive`."""
+    return None if text == "" else tuple(map(intern, text.split(" ")))
+
+
+def pack_people(people: Digests) -> str:
+    """The stored form of `Record.people`."""
+    return pack_digests(people) if people else _NO_PEOPLE
+
+
+def unpack_people(text: str) -> Digests | None:
+    """Parse `Record.people`."""
+    return () if text == _NO_PEOPLE else unpack_digests(text)
+
+
+def pack_sharers(sharers: Sharers) -> str:
+    """The stored form of `Record.sharers`: `TENANT/NAMESPACE/ITEM` for each."""
+    return " ".join(["/".join(sharer) if isinstance(sharer, Sharer) else sharer for sharer in sharers])
+
+
+@lru_cache(_CACHED)
+def unpack_sharers(text: str) -> Sharers | None:
+    """Parse `Record.sharers`."""
+    return None if text == "" else tuple(map(_unpack_sharer, text.split(" ")))
+
+
+def _unpack_sharer(entry: str) -> Sharer | str:
+    return Sharer(*map(intern, entry.split("/"))) if entry.count("/") == 2 else entry

@@ -18,7 +18,20 @@ from copyhold.apis.intent import Pace, Policy
 from copyhold.apis.meta import Key, Manifest, Ref
 from copyhold.apis.record import Record
 from copyhold.apis.values import value_class
-from copyhold.policy.state.packing import pack_fields, pack_restart, pack_seen, unpack_all_fields, unpack_restart, unpack_seen
+from copyhold.policy.state.packing import (
+    pack_digests,
+    pack_fields,
+    pack_people,
+    pack_restart,
+    pack_seen,
+    pack_sharers,
+    unpack_all_fields,
+    unpack_digests,
+    unpack_people,
+    unpack_restart,
+    unpack_seen,
+    unpack_sharers,
+)
 from copyhold.policy.state.values import (
     Records,
     cut,
@@ -70,11 +83,11 @@ class _Sparse(NamedTuple):
 
 _SPARSE = {
     "notes": _Sparse("note"),
-    "people": _Sparse("people"),
+    "people": _Sparse("people", pack_people, unpack_people, absent=None),
     "baselines": _Sparse("baseline"),
     "itemDigests": _Sparse("item_digest"),
-    "sharers": _Sparse("sharers"),
-    "exclusive": _Sparse("exclusive"),
+    "sharers": _Sparse("sharers", pack_sharers, unpack_sharers, absent=None),
+    "exclusive": _Sparse("exclusive", pack_digests, unpack_digests, absent=None),
     "scopes": _Sparse("scope"),
     "restarts": _Sparse("restart", pack_restart, unpack_restart, absent=None),
 }

@@ -52,7 +52,7 @@ def with_exclusive_fields(record: Record, decision: Decision, owner: Owner, appl
     is_permanent = owner.traits.is_resource and not owner.temporary
     if decision.created or not record.policy.protect or not is_permanent:
         return record
-    return replace(record, exclusive=exclusive_fields(applied, owner.manager, decision.item.exclusive))
+    return replace(record, exclusive=exclusive_fields(applied, owner.manager, decision.item.exclusive) or None)
 
 
 def _completes_takeover(decision: Decision, owner: Owner) -> bool:

@@ -19,7 +19,7 @@ from copyhold.apis.record import Record
 from copyhold.apis.seen import ConflictBasis, KeptGeneration, MissingTarget, RemovalDigest
 from copyhold.policy.state.items import records_of, status_items
 from copyhold.policy.state.layout import INLINE, Layout, ShardBy, choose, index_of
-from copyhold.policy.state.packing import unpack_fields, unpack_seen
+from copyhold.policy.state.packing import unpack_fields, unpack_people, unpack_seen
 from copyhold.policy.state.shards import decode, encode
 from copyhold.policy.state.values import MESSAGE, cut
 from copyhold.policy.state.writes import MAX_FAILED_ITEMS, StoredInventory, StoredShard, plan_write
@@ -51,7 +51,7 @@ RECORDS = st.builds(
     message=TEXT,
     gone=TEXT,
     group_id=TEXT,
-    people=TEXT,
+    people=TEXT.map(unpack_people),
     baseline=TEXT,
 )
 

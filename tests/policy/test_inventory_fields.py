@@ -10,7 +10,7 @@ from copyhold.apis.copyhold.status import ProcessedItem
 from copyhold.apis.intent import Creation, Deletion, Pace, Policy, Protection
 from copyhold.apis.meta import Ref
 from copyhold.apis.reasons import Reason
-from copyhold.apis.record import PendingChange, Record
+from copyhold.apis.record import PendingChange, Record, Sharer
 from copyhold.apis.restart import Restart, Stage
 from copyhold.apis.seen import ConflictBasis
 from copyhold.policy.state.items import records_of, status_items
@@ -52,13 +52,15 @@ CHANGE = {
 }
 STORED = {
     **{name: name for name in ("resource", "unit", "tenant", "account", "uid", "payload", "fields", "message")},
-    **{name: name for name in ("group_id", "basis", "note", "people", "baseline", "item", "item_digest", "sharers")},
+    **{name: name for name in ("group_id", "basis", "note", "baseline", "item", "item_digest")},
     **dict.fromkeys(("cluster_scoped", "created", "pending", "ok", "generated", "original", "templated", "selected"), True),
     "delayed": True,
     **dict.fromkeys(("last_apply", "gone"), TIME),
     "seen": ConflictBasis("digest", "7", "force"),
     "scope": "Tenant",
-    "exclusive": "digests",
+    "exclusive": ("first", "second"),
+    "people": (),
+    "sharers": (Sharer("solar", "solar-dev", "*"), Sharer("", "dam", "")),
     "restart": Restart("digest", Stage.DUE, "7", 0),
     "ref": Ref("apps", "v2", "Deployment", "solar", "web"),
     "reason": Reason.FOREIGN,

@@ -64,7 +64,7 @@ def with_sharers(
     desired = as_shared(rendering.desired, records, frozen, whole=is_unplanned is None, kept=kept)
     shared = (key for key in sharers if is_shared(desired[key]))
     lists = {key: rendered_list(failures, records.get(key), sharers[key], is_unplanned) for key in shared}
-    return desired | {key: replace(desired[key], sharers=text) for key, text in lists.items()} if lists else desired
+    return desired | {key: replace(desired[key], sharers=listed) for key, listed in lists.items()} if lists else desired
 
 
 def _spans_units(producers: Set[Producer]) -> bool:

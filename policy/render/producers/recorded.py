@@ -1,6 +1,6 @@
 """Decodes the producers of a target from its record: the Tenants, namespaces and items for which it was rendered.
 
-`Record.sharers` has `TENANT/NAMESPACE/DIGEST` for each producer of shared access. Other records name at most one unit.
+`Record.sharers` lists each producer of shared access. Other records name at most one unit.
 """
 
 from collections import Counter
@@ -10,7 +10,7 @@ from typing import NamedTuple
 from copyhold.apis.intent import Group, Intent, ScopeKind
 from copyhold.apis.meta import split_api_version, text_at
 from copyhold.apis.parts import MAX_LISTED, SEVERAL, digest_of_item, is_several, is_single, item_key, listed_digests
-from copyhold.apis.record import SHARED, Record
+from copyhold.apis.record import SHARED, Record, Sharer, Sharers
 from copyhold.policy.kube.contents import Stake, stake_of
 from copyhold.policy.ssa.payload import Desired
 from copyhold.policy.tenancy import BY_NAMESPACE, Unit
@@ -42,21 +42,25 @@ def producers_of(record: Record, intent: Intent) -> set[Producer]:
 
 def listed_producers(record: Record) -> set[Producer]:
     """The producers in `Record.sharers`."""
-    found = set()
-    for entry in record.sharers.split() if is_shared(record) else ():
-        match entry.split("/"):
-            case [tenant, namespace, item]:
-                found.add(Producer(Unit(namespace or tenant, tenant, namespace), None if item == SEVERAL else item))
-    return found
+    if record.sharers is None or not is_shared(record):
+        return set()
+    return {_producer(sharer) for sharer in record.sharers if isinstance(sharer, Sharer)}
 
 
-def as_sharers(producers: Set[Producer]) -> str:
-    """`Record.sharers`. If the items are too many, it lists only the units. If those are too many or unknown, it is empty."""
+def _producer(sharer: Sharer) -> Producer:
+    unit = Unit(sharer.namespace or sharer.tenant, sharer.tenant, sharer.namespace)
+    return Producer(unit, None if sharer.item == SEVERAL else sharer.item)
+
+
+def as_sharers(producers: Set[Producer]) -> Sharers | None:
+    """`Record.sharers`. If the items are too many, it lists only the units. If those are too many or unknown, it is None."""
     if len(producers) > MAX_LISTED:
-        counts = Counter(each.unit for each in producers)
-        producers = {Producer(each.unit, None) if counts[each.unit] > 1 else each for each in producers}
-    entries = sorted((unit.tenant, unit.namespace, SEVERAL if item is None else item) for unit, item in producers if unit)
-    return " ".join(map("/".join, entries)) if len(entries) == len(producers) <= MAX_LISTED else ""
+        counts = Counter(producer.unit for producer in producers)
+        producers = {Producer(unit, None if counts[unit] > 1 else item) for unit, item in producers}
+
+    sharers = sorted(Sharer(unit.tenant, unit.namespace, SEVERAL if item is None else item) for unit, item in producers if unit)
+    knows_all_units = len(sharers) == len(producers)
+    return tuple(sharers) if knows_all_units and 0 < len(sharers) <= MAX_LISTED else None
 
 
 def _scope_of(record: Record, intent: Intent) -> str:

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Collection, Set
 from dataclasses import replace
 
-from copyhold.apis.record import Record
+from copyhold.apis.record import Record, Sharers
 from copyhold.policy.kube.contents import Stake, stake_of
 from copyhold.policy.render.producers.departure import present_units
 from copyhold.policy.render.producers.kept_by_failures import Failures
@@ -28,13 +28,13 @@ def failed_beside(failures: Failures, record: Record, target: Desired, rendering
 
 def rendered_list(
     failures: Failures, record: Record | None, producers: Set[Producer], is_unplanned: Callable[[str], bool] | None
-) -> str:
+) -> Sharers | None:
     """The list of a rendered target. A plan of some units leaves the entries of the others, and cannot begin a list."""
     if is_unplanned is None or record is None:
         return as_sharers(producers)
     recorded = producers_of(record, failures.intent)
     if any(each.unit is None for each in recorded):
-        return ""
+        return None
     others = {each for each in recorded if (units := _units(failures, each, record)) and all(map(is_unplanned, units))}
     return as_sharers(others.union(producers))
 

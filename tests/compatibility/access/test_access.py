@@ -6,6 +6,7 @@ import pytest
 
 from copyhold.manager.app.inprocess import rest
 from copyhold.policy.state.items import records_of
+from copyhold.policy.state.packing import pack_sharers
 from copyhold.policy.state.shards import Shard, decode
 from tests.compatibility.access.record import FAIL_SAFE, SPACES, item, job_of, member_label, shared_by_namespaces
 from tests.compatibility.changes.record import FORMS, parent
@@ -62,7 +63,7 @@ def test_both_forms_of_inventory_have_items_and_sharers(recording, tmp_path):
             ("ClusterRole", "", f"{form}-namespaces"),
             ("ClusterRoleBinding", "", f"{form}-namespaces"),
         ):
-            assert (len(records[key].sharers.split()), records[key].scope) == (2, "Namespace")
+            assert (len(records[key].sharers), records[key].scope) == (2, "Namespace")
 
 
 def test_an_upgrade_deletes_and_rewrites_nothing(shared):
@@ -98,7 +99,7 @@ def test_a_shared_binding_stays_until_its_last_namespace_leaves(shared, form):
 
     def sharers():
         objects = [api.get(parent(form)).body, *api.list(VERSION, "TargetRecord").expect(200).body["items"]]
-        return inventory(objects, form)["ClusterRoleBinding", "", f"{form}-namespaces"].sharers
+        return pack_sharers(inventory(objects, form)["ClusterRoleBinding", "", f"{form}-namespaces"].sharers or ())
 
     leave(SPACES[0])
     eventually(lambda: SPACES[0] not in sharers())

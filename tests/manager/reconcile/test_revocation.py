@@ -144,7 +144,7 @@ def recreate(scene):
 
 
 def edit_unrecorded_people(scene):
-    scene.current.put(BINDING.key, replace(scene.current.records[BINDING.key], people=""))
+    scene.current.put(BINDING.key, replace(scene.current.records[BINDING.key], people=None))
     scene.edit_subjects("alice", "guest")
 
 

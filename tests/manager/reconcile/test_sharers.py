@@ -20,6 +20,7 @@ from copyhold.policy.render.producers.kept_by_failures import Failures
 from copyhold.policy.render.producers.recorded import Producer, listed_producers
 from copyhold.policy.render.producers.sharers import narrowed
 from copyhold.policy.state.items import records_of, status_items
+from copyhold.policy.state.packing import pack_sharers
 from copyhold.policy.state.records import with_current_producer
 from copyhold.policy.state.shards import decode, encode
 from copyhold.policy.tenancy import Unit, tenancy
@@ -151,7 +152,7 @@ def test_a_batch_of_the_new_scope_replaces_only_its_own_entries():
 @pytest.mark.parametrize(("failing", "kept"), [("a", True), ("a/token", True), ("a/x", True), ("c", False), ("c/token", False)])
 def test_the_list_keeps_the_units_if_the_items_are_too_many(failing, kept):
     stored = after(None, " ".join(["dam", *(f"a/{number}" for number in range(MAX_LISTED + 1))]))
-    assert stored.sharers == "solar/a/* water/dam/"
+    assert pack_sharers(stored.sharers) == "solar/a/* water/dam/"
     assert bool(after(stored, failing=failing)) is kept
 
 
@@ -190,7 +191,7 @@ def test_both_forms_of_the_inventory_store_the_list():
 @pytest.mark.parametrize(("before", "recorded"), [("a b", "wind"), ("a/x", "solar")])
 def test_a_shared_target_that_cannot_be_applied_gets_the_tenant_of_its_last_unit(before, recorded):
     stored = with_current_producer(after(None, before), replace(SECRET, unit="wind", tenant="wind"))
-    assert (stored.unit, stored.tenant, stored.sharers) == ("wind", recorded, "")
+    assert (stored.unit, stored.tenant, stored.sharers) == ("wind", recorded, None)
 
 
 def test_a_target_of_scope_none_that_cannot_be_applied_gets_its_new_scope_and_tenant():

@@ -7,7 +7,7 @@ import pytest
 from copyhold.apis.intent import NO_GROUP, Group, Query, ScopeKind
 from copyhold.apis.problems import Invalid
 from copyhold.apis.reasons import Reason
-from copyhold.apis.record import SHARED
+from copyhold.apis.record import SHARED, Sharer
 from copyhold.manager.reconcile.plan.unresolved import is_certainly_unwanted, unresolved_shared, with_sharers
 from copyhold.manager.reconcile.read.plan_context import UnitProblem
 from copyhold.manager.reconcile.render.desired import Rendering
@@ -92,7 +92,7 @@ def test_an_item_that_fails_after_an_edit_of_the_scope_keeps_the_data_that_it_ma
     rendering.fail_item("solar", "Pod solar-dev/a", NO_GROUP, PROBLEM.problem)
     old = record(want(name, kind=kind), item=item)
     if kind == "Secret":
-        old = replace(old, scope="Namespace", sharers="solar/solar-dev/other")
+        old = replace(old, scope="Namespace", sharers=(Sharer("solar", "solar-dev", "other"),))
     assert is_certainly_unwanted(rendering, by_tenant, WORLD, old) is not kept
     assert not is_certainly_unwanted(Rendering(unknown={"solar"}), by_tenant, WORLD, old)
 

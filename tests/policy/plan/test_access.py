@@ -11,6 +11,7 @@ from copyhold.policy.plan.decide import decide
 from copyhold.policy.plan.subjects import Person, Replacements, Subjects, names_in, removable_by_controller, subjects_of
 from copyhold.policy.prune.access import AccessRule, Unfinished, Verdict, is_unapplied
 from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.state.packing import unpack_people
 from tests.support.build import OWNER, entry, hold, item, live, parent, record, want
 from tests.support.evidence import evidence
 from tests.support.policy.bindings import ALICE, BOB, OLD, binding
@@ -145,7 +146,7 @@ def test_with_a_false_condition_only_an_existing_binding_counts_as_unapplied(des
     ],
 )
 def test_people_that_a_user_may_have_added_keep_their_access(people, condition, taken, ending):
-    recorded = replace(OLD, people=people)
+    recorded = replace(OLD, people=unpack_people(people))
     unfinished = Unfinished(decision(binding(), recorded, condition=condition), Reason.WAITING)
     assert rule(recorded).judge(unfinished, Subjects(frozenset({ALICE, BOB}), owned_by_client=taken)) == Verdict(ending)
 

@@ -13,6 +13,7 @@ from copyhold.policy.plan.decide import decide
 from copyhold.policy.plan.decision import Item
 from copyhold.policy.plan.order import Plan
 from copyhold.policy.state.layout import Layout, shard_order
+from copyhold.policy.state.packing import unpack_sharers
 from tests.support.build import OWNER, record, want
 
 UNITS = sorted((f"team-{number}" for number in range(1000)), key=shard_order)
@@ -42,6 +43,6 @@ def test_most_target_records_belong_to_one_batch():
 @pytest.mark.parametrize(("sharers", "independent"), [("/a/ /b/", True), ("/a/ /b/ /c/", False), ("", False)])
 def test_no_batch_changes_the_sharers_of_a_target(sharers, independent):
     """A concurrent batch would store the list that it had read before."""
-    target = replace(want(kind="Secret", namespace="central"), unit=SHARED, sharers=sharers)
-    item = Item(target.key, target, None, record(target, sharers="/a/ /b/"))
+    target = replace(want(kind="Secret", namespace="central"), unit=SHARED, sharers=unpack_sharers(sharers))
+    item = Item(target.key, target, None, record(target, sharers=unpack_sharers("/a/ /b/")))
     assert is_independent(Plan(OWNER, (decide(item, OWNER),)), ScopeKind.NAMESPACE) == independent

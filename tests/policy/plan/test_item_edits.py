@@ -57,7 +57,7 @@ def test_a_role_skips_its_wave_only_because_of_its_item(recorded, rendered, pres
     assert planned(present, role(recorded, rendered))[0].skips_wave is skips
 
 
-@pytest.mark.parametrize(("people", "skips"), [("0b0b0b0b", True), ("none", False), ("", True)])
+@pytest.mark.parametrize(("people", "skips"), [(("0b0b0b0b",), True), ((), False), (None, True)])
 def test_any_edit_counts_if_the_waiting_change_withdraws_a_person(people, skips):
     decision = role("f/1/p", "f/2/p", kind="RoleBinding")
     assert planned("f/2", with_record(decision, replace(decision.item.record, people=people)))[0].skips_wave is skips

@@ -138,11 +138,11 @@ def test_the_data_that_teams_withdraw_blocks_no_other_removal(of_teams: int, oth
 @pytest.mark.parametrize(
     ("fields", "has_left", "blocked"),
     [
-        pytest.param({"people": "alice"}, False, False, id="people"),
-        pytest.param({"people": "alice"}, True, True, id="a deselected namespace"),
-        pytest.param({"people": "none"}, False, True, id="only ServiceAccounts"),
-        pytest.param({"people": "alice", "policy": policy(deletion="Orphan")}, False, True, id="orphans"),
-        pytest.param({"people": "alice", "reason": Reason.PRUNE_BLOCKED}, False, True, id="blocked before"),
+        pytest.param({"people": ("alice",)}, False, False, id="people"),
+        pytest.param({"people": ("alice",)}, True, True, id="a deselected namespace"),
+        pytest.param({"people": ()}, False, True, id="only ServiceAccounts"),
+        pytest.param({"people": ("alice",), "policy": policy(deletion="Orphan")}, False, True, id="orphans"),
+        pytest.param({"people": ("alice",), "reason": Reason.PRUNE_BLOCKED}, False, True, id="blocked before"),
     ],
 )
 def test_the_bindings_of_people_count_only_in_a_deselected_namespace(fields, has_left, blocked):

@@ -86,18 +86,18 @@ def test_a_record_has_the_applied_people_until_they_are_removed():
     recorded = recording(ALICE, BOB, ROBOT)
     assert granted(recorded, {ALICE, BOB, ROBOT, Person("Group", "alice")}) == BOTH
     assert recorded_without(recorded, {ALICE}) == recording(BOB).people
-    assert recorded_without(recorded, BOTH) == recording().people != ""
-    assert recorded_without(OLD, {ALICE}) == ""
+    assert recorded_without(recorded, BOTH) == recording().people == ()
+    assert recorded_without(OLD, {ALICE}) is None
 
 
 @pytest.mark.parametrize(("count", "recorded"), [(MAX_RECORDED, MAX_RECORDED), (MAX_RECORDED + 1, 0)])
 def test_the_people_in_a_record_have_a_size_limit(count, recorded):
     people = recording(*(Person("User", f"user-{number}") for number in range(count))).people
-    assert list(map(len, people.split())) == [8] * recorded
+    assert list(map(len, people or ())) == [8] * recorded
 
 
 def test_other_kinds_and_the_bindings_of_permits_record_no_people():
-    assert recorded_people(want(), OWNER) == recorded_people(binding(ALICE), replace(OWNER, temporary=True)) == ""
+    assert recorded_people(want(), OWNER) == recorded_people(binding(ALICE), replace(OWNER, temporary=True)) is None
 
 
 @pytest.mark.parametrize(("uid", "removable"), [(ME, {ALICE}), (OTHER, set())])

@@ -97,6 +97,6 @@ def test_an_evicted_parent_leaves_no_entry_and_no_co_owner():
 )
 def test_a_client_of_an_adopted_object_loses_only_the_fields_that_the_parent_had_first(first, expected):
     found = shared_with(wrote("helm", ".data.changed .data.own", "Apply"))
-    exclusive = exclusive_fields(found, MANAGER, exclusive_fields(shared_with(first), MANAGER, ""))
+    exclusive = exclusive_fields(found, MANAGER, exclusive_fields(shared_with(first), MANAGER, ()))
     transfer = over_co_owners(found, DESIRED, MANAGER, [], locked=False, only=exclusive)
     assert left(inherited(found, own_entry(MANAGER, "v1"), transfer), "helm") == expected
