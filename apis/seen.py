@@ -1,10 +1,11 @@
 """The values of `Record.seen`: the observation on which the state of a record depends. A new one replaces the last."""
 
+from typing import NamedTuple
+
 from copyhold.apis.values import value_class
 
 
-@value_class
-class ConflictBasis:
+class ConflictBasis(NamedTuple):
     """The state in which an apply had a conflict. The apply is retried when this state changes."""
 
     payload: str  # the digest of the manifest
