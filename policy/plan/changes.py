@@ -26,7 +26,7 @@ _Place = tuple[str, ...]
 """What a target has in common with its replacement: the API group, the kind, the namespace, the unit and perhaps the item."""
 
 
-def numbered(plan: Plan, records: RecordIndex, follows: Callable[[Record], bool] = lambda _record: False) -> Plan:
+def number_plan(plan: Plan, records: RecordIndex, follows: Callable[[Record], bool] = lambda _record: False) -> Plan:
     """The plan with its number. The record of each withdrawn target gets the number, its replacement and its cause.
 
     `follows` gives `PendingChange.follows`.
@@ -46,9 +46,8 @@ def numbered(plan: Plan, records: RecordIndex, follows: Callable[[Record], bool]
         if _withdraws(decision, record, changing)
     }
 
-    names = _replacements(
-        [(record, withdrawn[decision.key]) for decision, record in unrendered if decision.key in withdrawn], wanted
-    )
+    withdrawals = [(record, withdrawn[decision.key]) for decision, record in unrendered if decision.key in withdrawn]
+    names = _replacements(withdrawals, wanted)
     group_ids = _edited_groups(wanted)
     changed = {}
     for decision, record in unrendered:
@@ -62,7 +61,7 @@ def numbered(plan: Plan, records: RecordIndex, follows: Callable[[Record], bool]
 
 
 def _numbered_withdrawal(record: Record, number: int) -> PendingChange:
-    """A withdrawal that a blocked parent has recorded has no number yet."""
+    """The withdrawal of a target, with this number unless it has one. One that a blocked parent has recorded has none."""
     change = withdrawal(record) or PendingChange()
     return change if change.number else change._replace(number=number)
 
@@ -86,7 +85,9 @@ def _withdraws(decision: Decision, record: Record, changing_units: set[str]) -> 
 
 def withdrawal(record: Record | None) -> PendingChange | None:
     """The change that withdrew a target, if any."""
-    return record.change if record and record.change and not record.change.payload else None
+    if record is None or record.change is None:
+        return None
+    return None if record.change.payload else record.change
 
 
 def is_replaced(record: Record | None) -> bool:
@@ -127,19 +128,30 @@ def _replacements(withdrawn: Sequence[tuple[Record, PendingChange]], wanted: Map
     """
     taken = {record.key._replace(name=change.replacement) for record, change in withdrawn}
     ordered = sorted(withdrawn, key=lambda pair: (-pair[1].number, pair[0].policy.rollout is Pace.WAVES))
+    has_items = any(record.item for record, _ in withdrawn)
+    passes = (_place_of_item, _place) if has_items else (_place,)
+
     names: dict[Key, str] = {}
-    for place_of in (_place_of_item, _place) if any(record.item for record, _ in withdrawn) else (_place,):
-        free = _free_targets(wanted, taken.union(key._replace(name=name) for key, name in names.items()), place_of)
-        for record, change in (pair for pair in ordered if pair[0].key not in names):
+    for place_of in passes:
+        matched = {key._replace(name=name) for key, name in names.items()}
+        free = _free_targets(wanted, taken | matched, place_of)
+        for record, change in ordered:
+            if record.key in names:
+                continue
             earlier = record.key._replace(name=change.replacement)
-            hashed_name = _HASHED.fullmatch(record.key.name)
-            if earlier in wanted or earlier in names:
+            if earlier in wanted or earlier in names:  # it keeps its replacement, or follows that to the next one
                 names[record.key] = names.get(earlier, earlier.name)
             elif record.reason != Reason.CONDITION_NOT_MET:
-                pools = [free.get((*place_of(record), prefix), []) for prefix in (("", hashed_name[1]) if hashed_name else ("",))]
+                pools = [free.get((*place_of(record), prefix), []) for prefix in _pool_prefixes(record)]
                 if name := _take_name(record, pools):
                     names[record.key] = name
     return names
+
+
+def _pool_prefixes(record: Record) -> tuple[str, ...]:
+    """The pools of `_free_targets` that can replace a target: the new targets, and those that differ only in their hash."""
+    hashed_name = _HASHED.fullmatch(record.key.name)
+    return ("", hashed_name[1]) if hashed_name else ("",)
 
 
 def _place(target: Desired | Record) -> _Place:
@@ -184,7 +196,9 @@ def _free_targets(
 
 def _counts_as_new(record: Record) -> bool:
     """Whether a rendered target had been withdrawn, or has never been tried."""
-    return not record.uid if record.change is None else withdrawal(record) is not None
+    if record.change is None:
+        return not record.uid
+    return withdrawal(record) is not None
 
 
 def with_pending_change(decision: Decision, record: Record | None, plan: Plan) -> Record | None:
@@ -193,8 +207,11 @@ def with_pending_change(decision: Decision, record: Record | None, plan: Plan) -
     before = decision.item.record
     if not plan.number or desired is None or record is None:
         return record
-    change = _change(decision, desired, plan) if not record.ok or needs_check(desired, record) else None
-    if change is not None and before is not None and before.uid != record.uid:
+
+    is_unfinished = not record.ok or needs_check(desired, record)
+    change = _change(decision, desired, plan) if is_unfinished else None
+    is_other_object = before is not None and before.uid != record.uid
+    if change is not None and is_other_object:
         change = change._replace(confirmed="")  # the confirmation was for the previous object
     if desired.policy.deletion is Deletion.ORPHAN:
         record = record.orphaning()
@@ -202,6 +219,7 @@ def with_pending_change(decision: Decision, record: Record | None, plan: Plan) -
 
 
 def _change(decision: Decision, desired: Desired, plan: Plan) -> PendingChange | None:
+    """The change to this manifest. It keeps its number while the same manifest is retried."""
     before = decision.item.record
     live = decision.item.live
     if before is None:
@@ -217,5 +235,6 @@ def _change(decision: Decision, desired: Desired, plan: Plan) -> PendingChange |
         return earlier._replace(number=plan.number, payload=desired.digest)
 
     mine = live.held_by(plan.owner.manager) if live is not None else None
-    failed = bool(before.payload) and (not before.ok or mine is None or mine.fields != before.fields)
-    return PendingChange(plan.number, 0 if failed else plan.number, desired.digest)
+    has_drifted = mine is None or mine.fields != before.fields
+    had_failed = bool(before.payload) and (not before.ok or has_drifted)
+    return PendingChange(plan.number, since=0 if had_failed else plan.number, payload=desired.digest)

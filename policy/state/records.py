@@ -74,9 +74,12 @@ def first_record(desired: Desired, *, account: str = "", pending: bool = False, 
 
 def with_current_producer(record: Record, desired: Desired) -> Record:
     """The record of a target that is rendered, but not applied. Without this update, its former item would prune it."""
-    if not (record.item or desired.item or record.sharers or desired.sharers):
+    has_items_or_sharers = record.item or desired.item or record.sharers or desired.sharers
+    if not has_items_or_sharers:
         return replace(record, group_id=desired.group_id)
-    tenant = desired.tenant if record.unit in ("", SHARED) and desired.unit != SHARED else record.tenant
+
+    gets_own_unit = record.unit in ("", SHARED) and desired.unit != SHARED
+    tenant = desired.tenant if gets_own_unit else record.tenant
     moved = replace(record, scope=desired.scope, unit=desired.unit, tenant=tenant)
     return replace(moved, group_id=desired.group_id, item=desired.item, sharers=desired.sharers)
 
@@ -152,20 +155,24 @@ def applied_record(decision: Decision, owner: Owner, live: Live, now: datetime) 
     if mine is not None and keeps_keys(mine, desired):
         record = replace(record, reason=Reason.KEPT_SINCE_UPGRADE, message=OLD_KEYS)
     if mine is not None and decision.left_out is Reason.OVERRIDDEN:
-        return _overridden(replace(record, fields=yielding_fields(decision.item, live, mine)), decision.item)
-    return replace(record, reason=decision.left_out, message=_cut(decision.message)) if decision.left_out else record
+        return _with_override_message(replace(record, fields=yielding_fields(decision.item, live, mine)), decision.item)
+    if decision.left_out:
+        return replace(record, reason=decision.left_out, message=_cut(decision.message))
+    return record
 
 
-def _overridden(record: Record, item: Item) -> Record:
+def _with_override_message(record: Record, item: Item) -> Record:
     message = f"overridden by {some(sorted(override.title for override in item.overrides))}"
     return replace(record, reason=Reason.OVERRIDDEN, message=_cut(message))
 
 
 def _is_original(decision: Decision, desired: Desired, live: Live | None) -> bool:
+    """Whether a target with `creation: TakeOver` had no object to take over."""
     if desired.policy.creation is not Creation.TAKE_OVER or live is None or live.taken_from:
         return False
     record = decision.item.record
-    return decision.verb == Verb.CREATE or record is None or record.uid != live.uid or not was_taken(decision.item)
+    is_new_object = decision.verb == Verb.CREATE or record is None or record.uid != live.uid
+    return is_new_object or not was_taken(decision.item)
 
 
 def _note(decision: Decision, owner: Owner, live: Live | None) -> str:
@@ -191,18 +198,29 @@ def _settle_unwanted(decision: Decision, owner: Owner) -> Record | None:
     if decision.reason in (Reason.ABSENT, Reason.REPLACED) or record is None:
         return None
     if decision.reason == Reason.UNRESOLVED:
-        if _never_created(record, read_problem := decision.item.condition):
-            return None
-        is_library = not owner.traits.in_controller
-        if isinstance(read_problem, Problem) and (is_library or owner.temporary):  # no other signal shows that the pruning waits
-            hint = f"; {DELETED_NAMESPACE}" if is_library and isinstance(read_problem, Forbidden) and record.ref.namespace else ""
-            return replace(record, ok=False, reason=read_problem.reason, message=_cut(f"{read_problem}{hint}"))
-        return record
+        return _settle_unresolved(record, decision.item.condition, owner)
+
     waits = decision.reason in (Reason.TERMINATING, Reason.DELETING)
     if waits and (owner.blocks_namespace or decision.key in owner.blocks):
         return None  # otherwise the parent would delay the deletion of its namespace, or of that very target
     postponed = decision.reason == Reason.ROLLOUT_PENDING and (record.ok or record.reason == Reason.PRUNE_BLOCKED)
     return replace(failed(record, decision.reason, decision.message), ok=waits or postponed or decision.reason in KEPT)
+
+
+def _settle_unresolved(record: Record, read_problem: bool | Problem, owner: Owner) -> Record | None:
+    """The record of an unwanted target that cannot be pruned yet.
+
+    A library and a permit report a failed read in the record, because no other signal shows that their pruning waits.
+    """
+    if _never_created(record, read_problem):
+        return None
+    is_library = not owner.traits.in_controller
+    if not isinstance(read_problem, Problem) or not (is_library or owner.temporary):
+        return record
+
+    may_lack_namespace = is_library and isinstance(read_problem, Forbidden) and record.ref.namespace
+    message = f"{read_problem}; {DELETED_NAMESPACE}" if may_lack_namespace else str(read_problem)
+    return replace(record, ok=False, reason=read_problem.reason, message=_cut(message))
 
 
 def _never_created(record: Record, read_problem: bool | Problem) -> bool:
@@ -212,7 +230,9 @@ def _never_created(record: Record, read_problem: bool | Problem) -> bool:
     """
     if record.uid:
         return False
-    return not record.resource or isinstance(read_problem, Invalid) or (isinstance(read_problem, Problem) and not record.pending)
+    if not record.resource or isinstance(read_problem, Invalid):
+        return True
+    return isinstance(read_problem, Problem) and not record.pending
 
 
 def _settle_desired(decision: Decision, desired: Desired, owner: Owner) -> Record | None:
@@ -234,7 +254,7 @@ def _settle_desired(decision: Decision, desired: Desired, owner: Owner) -> Recor
             return placed
         case Reason.UNCHANGED:
             unchanged = replace(placed, policy=policy, ok=True, reason=Reason.SUCCEEDED, message="", seen=None, pending=False)
-            return _overridden(unchanged, item) if record.has_yielded else unchanged
+            return _with_override_message(unchanged, item) if record.has_yielded else unchanged
         case Reason.CLEANED_UP:
             return replace(placed, policy=policy, pending=False, ok=True, reason=decision.reason, message=decision.message)
         case Reason.KEPT_SINCE_UPGRADE:
@@ -246,7 +266,9 @@ def _settle_desired(decision: Decision, desired: Desired, owner: Owner) -> Recor
         case Reason.CONDITION_NOT_MET:
             return _after_unmet_condition(decision, desired, placed, owner)
         case Reason.TERMINATING if item.namespace_terminating:
-            return replace(placed, ok=True, reason=decision.reason, message="") if item.record and record.uid else None
+            if not record.uid:
+                return None  # it was never created, so there is nothing to prune
+            return replace(placed, ok=True, reason=decision.reason, message="")
         case Reason.FOREIGN | Reason.PROTECTED | Reason.TAKEN_OVER | Reason.FIELD_TAKEN | Reason.CONTROLLER_TAKEN:
             return _after_conflict(decision, desired, placed, owner)
         case _:
@@ -260,7 +282,8 @@ def _after_unmet_condition(decision: Decision, desired: Desired, record: Record,
         return replace(record, policy=desired.policy.kept)
 
     mine = live.held_by(owner.manager) if live is not None else None
-    policy = desired.policy.kept if mine or not record.uid else record.policy
+    has_lost_object = bool(record.uid) and mine is None
+    policy = record.policy if has_lost_object else desired.policy.kept
     if live is not None and record.uid != live.uid:
         if mine is None:
             record = replace(record, created=False)
@@ -281,6 +304,7 @@ def _is_delayed(desired: Desired, record: Record, live: Live | None, owner: Owne
 
 
 def _after_conflict(decision: Decision, desired: Desired, record: Record, owner: Owner) -> Record:
+    """The record with a conflict. It forgets an object that is not the parent's, so that pruning leaves that object alone."""
     live = decision.item.live
     is_evicted = bool(decision.item.proving(Proof.EVICTED))
     is_locked_out = decision.reason == Reason.PROTECTED and (is_evicted or not is_managed(decision.item, owner))
@@ -310,15 +334,16 @@ def _after_failure(decision: Decision, owner: Owner, problem: Problem) -> Record
 def _failed_record(decision: Decision, desired: Desired, owner: Owner, problem: Problem) -> Record:
     record = decision.item.record or first_record(desired)
     live = decision.item.live
+    conflict = None
+    if problem.reason in TRIED and live is not None:
+        conflict = conflict_basis(desired, live, decision.item.transfer_from)
+
+    message = _failure_message(problem, decision.item, desired, owner)
     return replace(
-        failed(
-            with_current_producer(record, desired),
-            _failure_reason(problem),
-            _failure_message(problem, decision.item, desired, owner),
-        ),
+        failed(with_current_producer(record, desired), _failure_reason(problem), message),
         account=record.account or owner.account,
         pending=record.pending or (_adds_object(decision, owner) and _may_have_landed(problem)),
-        seen=conflict_basis(desired, live, decision.item.transfer_from) if problem.reason in TRIED and live is not None else None,
+        seen=conflict,
         note=record.note if live is not None else "",
     )
 
@@ -344,7 +369,9 @@ def _failure_message(problem: Problem, item: Item, desired: Desired, owner: Owne
         return advised(str(problem), "create the namespace")
     if _may_be_due_to_clients(problem, item, owner):
         return advised(str(problem), OTHER_CLIENTS, "; ")
-    return _conflict_message(problem, item, desired, owner) if isinstance(problem, Conflict) else problem.advice
+    if isinstance(problem, Conflict):
+        return _conflict_message(problem, item, desired, owner)
+    return problem.advice
 
 
 def _may_be_due_to_clients(problem: Problem, item: Item, owner: Owner) -> bool:
@@ -358,11 +385,18 @@ def _may_be_due_to_clients(problem: Problem, item: Item, owner: Owner) -> bool:
 
 def _conflict_message(problem: Conflict, item: Item, desired: Desired, owner: Owner) -> str:
     held = "; ".join(f"{field} is owned by field manager {manager!r}" for field, manager in sorted(problem.fields.items()))
-    deleted = deleted_parents(item, item.live, owner) if item.live is not None and not owner.temporary else set()
-    if blocking := {uid for uid in deleted if any(manager.endswith(f"/{uid}") for manager in problem.fields.values())}:
+    if blocking := _blocking_deleted_parents(problem, item, owner):
         return prefixed(f"{held}: ", left_behind(blocking, field_taken(desired, (), permit=False)))
     local = [hold.manager for hold in item.lower]
     return advised(held, field_taken(desired, problem.fields.values(), permit=owner.temporary, local=local))
+
+
+def _blocking_deleted_parents(problem: Conflict, item: Item, owner: Owner) -> set[str]:
+    """The UIDs of the deleted parents whose field managers own a conflicting field."""
+    if item.live is None or owner.temporary:
+        return set()
+    managers = problem.fields.values()
+    return {uid for uid in deleted_parents(item, item.live, owner) if any(manager.endswith(f"/{uid}") for manager in managers)}
 
 
 def failed(record: Record, reason: Reason, message: str) -> Record:

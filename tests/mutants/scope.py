@@ -27,7 +27,7 @@ SCOPE = {
     "policy.stakater.kept": "*",
     "policy.plan.ownership.precedence": "*",
     "policy.plan.ownership.ranking": "*",
-    "policy.state.records": "_settle_unwanted _never_created",
+    "policy.state.records": "_settle_unwanted _settle_unresolved _never_created",
     "policy.render.items": "*",
     "policy.plan.for_each.requested_namespaces": "*",
     "policy.render.whole_items": "*",

@@ -31,7 +31,7 @@ from copyhold.policy.plan.peers import Peer, Proof
 from copyhold.policy.read.denials import rbac_argument
 from copyhold.policy.record_index import RecordIndex
 from copyhold.policy.render.chart_hooks import orphaning_hooks
-from copyhold.policy.render.producers.sharers import narrowed
+from copyhold.policy.render.producers.sharers import with_failed_sharers
 from copyhold.policy.ssa.ownership import Live, observe
 from copyhold.policy.ssa.payload import Desired
 from copyhold.policy.tenancy import terminating
@@ -55,7 +55,7 @@ async def observe_targets(
     leaving = (orphaning_hooks(record, chart_hooks) for record in unrendered if _is_requested(record, request, plan_ctx))
     return rendered_items + await gathered(
         _unrendered_item(
-            plan_ctx, live_reader, parent, narrowed(failures, record), is_unwanted=is_unwanted(record), request=request
+            plan_ctx, live_reader, parent, with_failed_sharers(failures, record), is_unwanted=is_unwanted(record), request=request
         )
         for record in leaving
     )

@@ -26,7 +26,7 @@ from copyhold.manager.reconcile.render.desired import Rendering, render
 from copyhold.policy.account import account
 from copyhold.policy.agenda.batching import concerns_others
 from copyhold.policy.cel.conditions import uses_now
-from copyhold.policy.plan.changes import numbered
+from copyhold.policy.plan.changes import number_plan
 from copyhold.policy.plan.decision import Owner
 from copyhold.policy.plan.for_each.item_edits import with_item_edits
 from copyhold.policy.plan.merge_guards import guarded
@@ -103,7 +103,7 @@ async def plan_units(
     withheld = with_item_changes(withheld, parent, intent, inputs.item_digests)
 
     return Proposal(
-        plan=plan if owner.traits.all_or_nothing else numbered(plan, records, inputs.bases.follows),
+        plan=plan if owner.traits.all_or_nothing else number_plan(plan, records, inputs.bases.follows),
         identity=actor.identity,
         selection=selection,
         problems=tuple(rendering.problems),

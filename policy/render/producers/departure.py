@@ -31,7 +31,10 @@ def departures(intent: Intent, tenancy: Tenancy, reserved: frozenset[str]) -> Ca
         return any(matches(group, tenancy.namespaces[name]) for group in intent.groups)
 
     def may_be_outside_its_unit(record: Record) -> bool:
-        """The target of an item can be in any namespace. A record from before the edit that added `forEach` names no item."""
+        """Whether it may be the target of an item, which can be in any namespace.
+
+        A record from before the edit that added `forEach` names no item.
+        """
         return bool(record.item) or (not scope.home and is_open_to_items(record, intent))
 
     def is_selected(tenant: str) -> bool:
@@ -48,7 +51,7 @@ def departures(intent: Intent, tenancy: Tenancy, reserved: frozenset[str]) -> Ca
         if has_left_tenant(record, intent, tenancy):
             return True
         if units := _units_of_access(record, intent):
-            return not any(remains(each, record) for each in units)
+            return not any(remains(sharing_unit, record) for sharing_unit in units)
         if scope.kind == ScopeKind.NONE:
             return False
         if scope.kind == ScopeKind.TENANT:
@@ -76,11 +79,13 @@ def has_left_tenant(record: Record, intent: Intent, tenancy: Tenancy) -> bool:
     """Whether an item's target is certainly outside its Tenant. With scope Tenant, data waits for a complete rendering."""
     if intent.scope.kind is not ScopeKind.TENANT:
         return bool(record.item) and is_outside(intent, tenancy, record.ref.namespace)
-    if has_data(record) or not is_single(record.item) or record.unit != record.tenant or not record.unit:
+    unit_is_tenant = bool(record.unit) and record.unit == record.tenant
+    if has_data(record) or not is_single(record.item) or not unit_is_tenant:
         return False
     item = item_key(record.item)
     lists_one_namespace = any(group.for_each and group.for_each.namespace for group in intent.groups)
-    return not lists_one_namespace and item.namespace in tenancy.namespaces and tenancy.owner.get(item.namespace) != record.unit
+    item_has_left = item.namespace in tenancy.namespaces and tenancy.owner.get(item.namespace) != record.unit
+    return item_has_left and not lists_one_namespace
 
 
 def present_units(unit: Unit | None, record: Record, intent: Intent, tenancy: Tenancy) -> Collection[str] | None:
@@ -115,4 +120,6 @@ def _has_moved(unit: Unit, namespace: str, tenancy: Tenancy) -> bool:
         return True
     if not unit.tenant or tenancy.unknown or tenancy.unclear:
         return False
-    return tenancy.owner.get(namespace) != unit.tenant if namespace else unit.tenant not in tenancy.tenants
+    if namespace:
+        return tenancy.owner.get(namespace) != unit.tenant
+    return unit.tenant not in tenancy.tenants

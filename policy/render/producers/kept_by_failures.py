@@ -54,7 +54,7 @@ class Failures:
 
     def of_access(self, record: Record) -> set[Producer]:
         """The failed producers of a role, a binding or a Secret."""
-        return {each for each in producers_of(record, self.intent) if self._has_failed(each, record)}
+        return {producer for producer in producers_of(record, self.intent) if self._has_failed(producer, record)}
 
     def _has_failed(self, producer: Producer, record: Record) -> bool:
         units = present_units(producer.unit, record, self.intent, self.tenancy)
@@ -64,8 +64,9 @@ class Failures:
             return True
         if producer.unit and producer.unit.key:
             return _any_failed(self.items.units_of(item), units)
-        # Without a recorded namespace or Tenant, "any item" would include those of all teams.
-        return record.key.namespace in self.items.namespaces if item is None else bool(self.items.units_of(item))
+        if item is None:  # without a recorded namespace or Tenant, "any item" would include those of all teams
+            return record.key.namespace in self.items.namespaces
+        return bool(self.items.units_of(item))
 
 
 def possible_units(record: Record, intent: Intent, tenancy: Tenancy) -> set[str] | None:
@@ -73,7 +74,8 @@ def possible_units(record: Record, intent: Intent, tenancy: Tenancy) -> set[str]
     if not has_one_unit(record, intent):
         return None
     is_exact = _names_present_items(record, intent) and not has_data(record)
-    if is_exact or stake_of(record) is Stake.ACCESS or intent.instance is not None or intent.scope.kind is ScopeKind.NONE:
+    has_fixed_unit = intent.instance is not None or intent.scope.kind is ScopeKind.NONE
+    if is_exact or has_fixed_unit or stake_of(record) is Stake.ACCESS:
         return {record.unit}
 
     # The target may be on its way to another unit, unless it or its item is inside the recorded one.
@@ -87,7 +89,7 @@ def possible_units(record: Record, intent: Intent, tenancy: Tenancy) -> set[str]
 
 def has_one_unit(record: Record, intent: Intent) -> bool:
     """Whether a record names exactly one unit, which is of the present `spec.scope`."""
-    unit, *others = {each.unit for each in producers_of(record, intent)}
+    unit, *others = {producer.unit for producer in producers_of(record, intent)}
     return not others and unit is not None and unit.key == record.unit and is_present(unit, intent)
 
 
@@ -115,7 +117,9 @@ def _names_present_items(record: Record, intent: Intent) -> bool:
     """
     if is_several(record.item):
         return not has_data(record)
-    return names_its_item(record, intent) if record.item else not any(group.for_each for group in intent.groups)
+    if record.item:
+        return names_its_item(record, intent)
+    return not any(group.for_each for group in intent.groups)
 
 
 def _follows_its_item(record: Record) -> bool:

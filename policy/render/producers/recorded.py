@@ -64,9 +64,14 @@ def as_sharers(producers: Set[Producer]) -> Sharers | None:
 
 
 def _scope_of(record: Record, intent: Intent) -> str:
-    """Only access records its scope. Without it, a Tenant and a namespace of the same name are stored alike."""
-    if record.scope or intent.instance is not None or intent.scope.home:
-        return record.scope or intent.scope.kind
+    """The `spec.scope` to which the unit of a record refers.
+
+    Only access records its scope. Without it, a Tenant and a namespace of the same name are stored alike.
+    """
+    if record.scope:
+        return record.scope
+    if intent.instance is not None or intent.scope.home:
+        return intent.scope.kind
     if record.unit != record.tenant:
         return ScopeKind.NAMESPACE
     if stake_of(record) is Stake.ACCESS or record.unit in (record.key.namespace, item_key(record.item).namespace):

@@ -18,11 +18,11 @@ def failed_beside(failures: Failures, record: Record, target: Desired, rendering
     working = {(unit.key, item) for unit, item in rendering if unit}
     items = {item for _, item in working}
     found = set()
-    for each in failures.of_access(record):
-        if each.unit is None and each.item not in items:
-            found |= _located(failures, each)
-        elif each.unit and not any((unit, each.item) in working for unit in _units(failures, each, record)):
-            found.add(each)
+    for producer in failures.of_access(record):
+        if producer.unit is None and producer.item not in items:
+            found |= _with_units(failures, producer)
+        elif producer.unit and not any((unit, producer.item) in working for unit in _units(failures, producer, record)):
+            found.add(producer)
     return found
 
 
@@ -33,27 +33,34 @@ def rendered_list(
     if is_unplanned is None or record is None:
         return as_sharers(producers)
     recorded = producers_of(record, failures.intent)
-    if any(each.unit is None for each in recorded):
+    if any(producer.unit is None for producer in recorded):
         return None
-    others = {each for each in recorded if (units := _units(failures, each, record)) and all(map(is_unplanned, units))}
-    return as_sharers(others.union(producers))
+
+    sharers = set(producers)
+    for producer in recorded:
+        units = _units(failures, producer, record)
+        if units and all(map(is_unplanned, units)):
+            sharers.add(producer)
+    return as_sharers(sharers)
 
 
-def narrowed(failures: Failures, record: Record) -> Record:
+def with_failed_sharers(failures: Failures, record: Record) -> Record:
     """The record of a target that nothing renders. If some producers have failed, the others have dropped it."""
     if not failures or not is_shared(record) or stake_of(record) is not Stake.ACCESS:
         return record
     if failures.units and not listed_producers(record):
         return record
-    failed = {located for each in failures.of_access(record) for located in _located(failures, each)}
+    failed = set[Producer]().union(*(_with_units(failures, producer) for producer in failures.of_access(record)))
     return replace(record, sharers=as_sharers(failed) or record.sharers)
 
 
-def _located(failures: Failures, producer: Producer) -> set[Producer]:
-    """An item without a recorded unit counts in the units in which it has failed."""
+def _with_units(failures: Failures, producer: Producer) -> set[Producer]:
+    """The producer with its unit. An item without a recorded unit counts in each unit in which it has failed."""
     if producer.unit:
         return {producer}
-    names = failures.items.units_of(producer.item) if producer.item else ()
+    if not producer.item:
+        return set()
+    names = failures.items.units_of(producer.item)
     scope = failures.intent.scope.kind
     return {Producer(unit_in(scope, name, failures.tenancy.owner.get(name, "")), producer.item) for name in names}
 

@@ -103,7 +103,7 @@ def _namespaces(intent: Intent, groups: Sequence[Group], desired: Desired, tenan
     selectors = _selectors(intent, groups)
     if scope.kind in BY_NAMESPACE and all(selectors):
         is_whole = selectors == _selectors(intent, intent.groups)
-        text = f"the labels of namespace {unit} no longer match {' or '.join(f'`{each}`' for each in selectors)}"
+        text = f"the labels of namespace {unit} no longer match {' or '.join(f'`{selector}`' for selector in selectors)}"
         yield Cause(Trigger.SELECTION, text, lambda other: is_whole and other.unit == unit)
     if scope.kind is ScopeKind.NAMESPACE:
         leaves = f"leaves Tenant {tenant}, which selects `{_membership(tenant, tenancy)}`"

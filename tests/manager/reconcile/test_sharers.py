@@ -18,7 +18,7 @@ from copyhold.policy.render.producers.departure import departures, present_units
 from copyhold.policy.render.producers.failed_items import FailedItems
 from copyhold.policy.render.producers.kept_by_failures import Failures
 from copyhold.policy.render.producers.recorded import Producer, listed_producers
-from copyhold.policy.render.producers.sharers import narrowed
+from copyhold.policy.render.producers.sharers import with_failed_sharers
 from copyhold.policy.state.items import records_of, status_items
 from copyhold.policy.state.packing import pack_sharers
 from copyhold.policy.state.records import with_current_producer
@@ -49,7 +49,7 @@ def after(stored, working="", failing="", *, unplanned=None, target=SECRET, scop
         return (
             None
             if is_certainly_unwanted(rendering, intent, WORLD, stored)
-            else narrowed(rendering.failures(intent, WORLD), stored)
+            else with_failed_sharers(rendering.failures(intent, WORLD), stored)
         )
     rendering.unmerged = [
         replace(target, scope=scope.value, unit=unit, tenant=WORLD.owner.get(unit, unit), item=item)

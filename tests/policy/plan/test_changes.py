@@ -7,7 +7,7 @@ import pytest
 from copyhold.apis.intent import Deletion, GroupRef, Pace
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import PendingChange
-from copyhold.policy.plan.changes import is_replaced, numbered, with_pending_change
+from copyhold.policy.plan.changes import is_replaced, number_plan, with_pending_change
 from copyhold.policy.plan.decide import decide
 from copyhold.policy.plan.decision import Decision, Verb
 from copyhold.policy.plan.order import Plan
@@ -20,7 +20,7 @@ FIFTH = Plan(OWNER, (), number=5)
 def withdrawn(old, *wanted, **options):
     """The record of `old` in a plan that renders only `wanted`."""
     decisions = tuple(decide(one, OWNER) for one in (*wanted, item(None, live(hold()), old)))
-    [removal] = numbered(Plan(OWNER, decisions), index(old), **options).removals
+    [removal] = number_plan(Plan(OWNER, decisions), index(old), **options).removals
     return removal.item.record
 
 

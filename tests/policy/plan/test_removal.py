@@ -11,7 +11,7 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED, PendingChange
 from copyhold.policy.kube.contents import is_stateless, keeps_claims
 from copyhold.policy.kube.quota import fits_instead
-from copyhold.policy.plan.changes import numbered
+from copyhold.policy.plan.changes import number_plan
 from copyhold.policy.plan.decide import decide
 from copyhold.policy.plan.decision import Verb
 from copyhold.policy.plan.order import Plan
@@ -109,7 +109,7 @@ def test_a_claim_keeps_a_target_for_its_time(target, kind, claim, kept):
 )
 def test_a_new_target_replaces_one_target(old, new, applied, names):
     items = [item(new, live(hold()), record(new)) if applied else item(new), *(item(None, live(hold()), one) for one in old)]
-    plan = numbered(Plan(OWNER, tuple(decide(one, OWNER) for one in items)), RecordIndex({one.key: one for one in old}))
+    plan = number_plan(Plan(OWNER, tuple(decide(one, OWNER) for one in items)), RecordIndex({one.key: one for one in old}))
     assert [each.item.record.change.replacement for each in plan.removals] == names
 
 
@@ -117,7 +117,7 @@ def test_a_new_target_replaces_one_of_its_own_item_first():
     old = [record(want(name), item=f"Pod solar-dev/{name}") for name in "abcd"]
     new = [replace(want(f"new-{name}"), item=f"Pod solar-dev/{name}") for name in "xbc"]
     items = [*map(item, new), *(item(None, live(hold()), one) for one in old)]
-    plan = numbered(Plan(OWNER, tuple(decide(one, OWNER) for one in items)), RecordIndex({one.key: one for one in old}))
+    plan = number_plan(Plan(OWNER, tuple(decide(one, OWNER) for one in items)), RecordIndex({one.key: one for one in old}))
     assert [each.item.record.change.replacement for each in plan.removals] == ["new-x", "new-b", "new-c", ""]
 
 

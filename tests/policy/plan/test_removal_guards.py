@@ -10,7 +10,7 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED, PendingChange
 from copyhold.apis.seen import RemovalDigest
 from copyhold.apis.selector import Selector
-from copyhold.policy.plan.changes import numbered, with_pending_change
+from copyhold.policy.plan.changes import number_plan, with_pending_change
 from copyhold.policy.plan.decide import decide
 from copyhold.policy.plan.decision import Decision, Verb
 from copyhold.policy.plan.order import Plan
@@ -122,7 +122,7 @@ def test_a_target_has_left_only_if_that_is_certain(scope, namespace, unit, tenan
 def test_a_target_keeps_the_number_of_the_plan_that_withdrew_it(known, unit, before, after):
     old = record(want(unit=unit), change=before)
     decisions = decide(item(None, live(hold()), old, known=known), OWNER), decide(item(want(kind="Secret")), OWNER)
-    plan = numbered(Plan(OWNER, decisions), index(old, record(want("latest"), change=PendingChange(4))))
+    plan = number_plan(Plan(OWNER, decisions), index(old, record(want("latest"), change=PendingChange(4))))
     assert plan.decisions[0].item.record.change == after
 
 
@@ -200,7 +200,7 @@ def test_the_delete_budget_accepts_the_annotation_until_it_has_expired():
 def test_a_target_that_failed_earlier_exempts_no_removal_from_the_budget(fields, replacement):
     new = record(want("new"), **fields)
     decisions = decide(item(None, live(hold()), record()), OWNER), decide(item(want("new"), None, new), OWNER)
-    [removal] = numbered(Plan(OWNER, decisions), index(record(), new)).removals
+    [removal] = number_plan(Plan(OWNER, decisions), index(record(), new)).removals
     assert removal.item.record.change.replacement == replacement
 
 

@@ -13,7 +13,7 @@ from copyhold.apis.meta import Ref
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
 from copyhold.apis.selector import Requirement, Selector
-from copyhold.policy.plan.changes import numbered
+from copyhold.policy.plan.changes import number_plan
 from copyhold.policy.plan.decision import Decision, Item, Owner, Verb
 from copyhold.policy.plan.order import Plan
 from copyhold.policy.record_index import RecordIndex
@@ -146,7 +146,7 @@ class World:
                 decisions[key] = Decision(Item(key, desired, None, self.records.get(key)), *verdict)
         for key in self.records.keys() - decisions.keys():
             decisions[key] = Decision(Item(key, None, None, self.records[key]), Verb.REMOVE, Reason.NOT_WANTED)
-        plan = numbered(Plan(OWNER, tuple(decisions[key] for key in sorted(decisions))), self.records)
+        plan = number_plan(Plan(OWNER, tuple(decisions[key] for key in sorted(decisions))), self.records)
         return SurveyedBatch(plan, {unit: {"stage": LABELS[unit]} for unit in self.units})
 
     def _execute(self, plan, waiting):
