@@ -86,45 +86,57 @@ type AppliedFields = str | YieldedFields | FinishedJob
 
 @value_class
 class Record:
-    """One target of one parent. Times are RFC 3339 in UTC, digests are short hex strings, and "" means unknown or never."""
+    """One target of one parent. `policy.state` converts it to its stored forms.
 
+    Times are RFC 3339 in UTC, and digests are short hex strings. "" and None mean unknown or never.
+    """
+
+    # The identity of the target.
     ref: Ref
     resource: str  # the plural, so that pruning needs no discovery
     cluster_scoped: bool
+
+    # Its producer, from the last rendering.
     unit: str  # the namespace or tenant that it was rendered for, "" for scope None, or SHARED
     tenant: str
+    scope: str = ""  # the `spec.scope` to which `unit` refers; only for a role, a binding or a Secret
+    group_id: str = ""  # `GroupRef.id` of the group that last rendered it
+    item: str = ""  # the item of `forEach` that it was rendered for (`apis.parts`)
+    item_digest: str = ""  # `ItemDigest`, if the item belongs to the unit
+    sharers: Sharers | None = None  # only for a role, a binding or a Secret; None if they are too many or unknown
+    basis: str = ""  # if its group reads its namespace: a digest of the group's other inputs; otherwise SHARED_SOURCES or ""
+    generated: bool = False  # a Secret or ConfigMap with a condition, whose values may exist nowhere else
+    templated: bool = False  # a CRD that an instance may delete, because it is known not to come from a `crds/` folder
+    selected: bool = False  # its name comes from a source selector or an item, so a tenant may have chosen it
+
+    # The last write.
     policy: Policy = field(default_factory=Policy)  # from the last success, without the condition; decides how it is pruned
     account: str = ""  # "namespace/name" of the ServiceAccount last used for it
     uid: str = ""  # "" until the server has responded
     created: bool = False  # the server responded with 201, or the parent has joined the object of a related parent
+    original: bool = False  # only with `creation: TakeOver`: the object did not exist, so it was not taken over
     pending: bool = False  # a write may have been sent and its result is unknown; resolved from managedFields
     payload: str = ""  # digest of the applied manifest
     fields: AppliedFields = ""  # what the parent owned after that apply
-    seen: Seen | None = None  # what the reason depends on, such as the state in which a conflict arose
     last_apply: str = ""
+    generation: int = field(default=0, compare=False)  # the object's, after this replica's last apply; it is not stored
+    people: Digests | None = None  # the users and groups that the parent has applied to a binding; None if they are unknown
+    exclusive: Digests | None = None  # the protected fields of an adopted object that were once the parent's alone
+
+    # What the status reports.
     ok: bool = False
     reason: Reason = Reason.WAITING
     message: str = ""
     remedy: str = field(default="", compare=False)  # the end of a failure's message; it is not stored, and may be outdated
-    gone: str = ""  # when the removed object was first seen absent; it is read once more before the record is dropped
-    generation: int = field(default=0, compare=False)  # the object's, after this replica's last apply; it is not stored
-    change: PendingChange | None = None
-    group_id: str = ""  # `GroupRef.id` of the group that last rendered it
-    basis: str = ""  # if its group reads its namespace: a digest of the group's other inputs; otherwise SHARED_SOURCES or ""
-    generated: bool = False  # a Secret or ConfigMap with a condition, whose values may exist nowhere else
-    original: bool = False  # only with `creation: TakeOver`: the object did not exist, so it was not taken over
     note: str = ""  # what a takeover has left with other clients
-    people: Digests | None = None  # the users and groups that the parent has applied to a binding; None if they are unknown
-    baseline: str = ""  # during a rollout: `payload` before its start (`policy.rollout.baseline`)
-    item: str = ""  # the item of `forEach` that it was rendered for (`apis.parts`)
-    item_digest: str = ""  # `ItemDigest`, if the item belongs to the unit
-    sharers: Sharers | None = None  # only for a role, a binding or a Secret; None if they are too many or unknown
-    scope: str = ""  # the `spec.scope` to which `unit` refers; only for a role, a binding or a Secret
-    templated: bool = False  # a CRD that an instance may delete, because it is known not to come from a `crds/` folder
-    selected: bool = False  # its name comes from a source selector or an item, so a tenant may have chosen it
+    seen: Seen | None = None  # what the reason depends on, such as the state in which a conflict arose
     delayed: bool = False  # with the reason ConditionNotMet: a write is due, and waits for a condition on `now`
+
+    # What is unfinished: a change or a removal, a rollout, and a restart.
+    change: PendingChange | None = None
+    gone: str = ""  # when the removed object was first seen absent; it is read once more before the record is dropped
+    baseline: str = ""  # during a rollout: `payload` before its start (`policy.rollout.baseline`)
     restart: Restart | None = None  # only with `policy.restart`
-    exclusive: Digests | None = None  # the protected fields of an adopted object that were once the parent's alone
 
     @property
     def entry(self) -> str | None:

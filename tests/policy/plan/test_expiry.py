@@ -20,7 +20,7 @@ MANIFEST = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a", "
 
 def records(until):
     """The inventory of one ConfigMap."""
-    record = Record(Ref.of(MANIFEST), "configmaps", False, "", "", Policy(until=until))
+    record = Record(Ref.of(MANIFEST), "configmaps", False, "", "", policy=Policy(until=until))
     return {record.key: record}
 
 

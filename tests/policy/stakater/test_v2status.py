@@ -39,7 +39,7 @@ def record(name: str = "settings", *, kind: str = "ConfigMap", namespace: str = 
     """A record of an object that was applied."""
     fields: dict[str, Any] = {"uid": f"uid-{name}", "ok": True, "reason": Reason.SUCCEEDED, **more}
     ref = Ref("", "v1", kind, namespace, name)
-    return Record(ref, f"{kind.lower()}s", not namespace, "team-a", "", Policy(), **fields)
+    return Record(ref, f"{kind.lower()}s", not namespace, "team-a", "", policy=Policy(), **fields)
 
 
 def rows(course: Summary) -> list[tuple[str, str, str]]:
