@@ -372,7 +372,7 @@ class Controller:
             return False
         if parent.traits.temporary or not is_ready(parent):
             return False
-        return len(state.records) <= INLINE and not any(self.index.differing(state.records, parent.manager))
+        return len(state.records) <= INLINE and not any(self.index.possibly_drifted(state.records, parent.manager))
 
     def _serves_kind_of(self, parent: Parent) -> bool:
         return self.settings.kinds is None or parent.kind in self.settings.kinds

@@ -316,7 +316,7 @@ class Triggers:
         for state in self.states.values():
             if not _has_kind(state, group, kind):
                 continue
-            for key in self.index.differing(state.records, state.parent.manager):
+            for key in self.index.possibly_drifted(state.records, state.parent.manager):
                 if (key.group, key.kind) == (group, kind) and key not in state.in_flight:
                     self.compare(state, key, self.index.live(key))
 

@@ -12,7 +12,7 @@ from copyhold.manager.client.planner.plan_report import CONFIRMATION, PlannedTar
 from copyhold.manager.client.planner.prediction import Prediction
 from copyhold.manager.client.planner.waits import while_cordoned
 from copyhold.manager.dryrun.preview import Preview
-from copyhold.manager.reconcile.plan.proposal import budgeted
+from copyhold.manager.reconcile.plan.proposal import with_delete_budget
 from copyhold.manager.reconcile.plan.without_rendering import propose_nothing
 from copyhold.manager.reconcile.state.parent_state import pruned_of
 from copyhold.policy.kube.timestamps import format_time
@@ -82,7 +82,7 @@ async def _predict(probe: Probe, cause: Cause) -> PlannedTarget:
     if has_budget:
         deselects = cause.trigger in (Trigger.SELECTION, Trigger.TENANT_DELETION)
         has_left = departures(parent.intent(), probe.plan_ctx.tenancy, probe.plan_ctx.reserved)
-        proposal = budgeted(proposal, parent, prediction.records, request, lambda record: deselects or has_left(record))
+        proposal = with_delete_budget(proposal, parent, prediction.records, request, lambda record: deselects or has_left(record))
     targets, _ = await prediction.targets(proposal, look)
     (target,) = (each for each in await prediction.with_waits(proposal, targets, look) if each.decision.key == key)
     return while_cordoned(target) if parent.cordoned and not parent.deleting else target

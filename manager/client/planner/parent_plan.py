@@ -25,7 +25,7 @@ from copyhold.manager.client.planner.withheld_changes import with_withheld_chang
 from copyhold.manager.controller.cache import Cache
 from copyhold.manager.reconcile.plan.checks import check_parent, check_templates
 from copyhold.manager.reconcile.plan.planner import plan_units
-from copyhold.manager.reconcile.plan.proposal import Proposal, budgeted
+from copyhold.manager.reconcile.plan.proposal import Proposal, with_delete_budget
 from copyhold.manager.reconcile.plan.survey import Survey
 from copyhold.manager.reconcile.plan.without_rendering import propose_nothing, propose_outside
 from copyhold.manager.reconcile.read.plan_context import PlanContext, PlanRequest
@@ -149,7 +149,7 @@ class ParentPlan:
             f"{item.key} is overridden by {each.title}" for item in overridden for each in item.overrides if each.active
         ]
         has_left = departures(parent.intent(), prediction.plan_ctx.tenancy, prediction.plan_ctx.reserved)
-        limited = budgeted(proposal, parent, records, self._request, has_left)
+        limited = with_delete_budget(proposal, parent, records, self._request, has_left)
         report = await self._previewed(prediction, PlanState.PLANNED, limited)
         takeovers = describe_notes({target.decision.key: target.note for target in report.targets if target.note})
         report = replace(report, warnings=(*report.warnings, *takeovers))

@@ -13,7 +13,7 @@ from copyhold.policy.plan.dependencies import check_dependencies
 
 def check_parent(plan_ctx: PlanContext, parent: Parent, intent: Intent, dependencies: Callable[[Parent], Dependencies]) -> None:
     """Raise the first problem of the parent's ServiceAccount or dependencies. It blocks the whole parent."""
-    account(intent, parent.namespace, plan_ctx.accounts)
+    account(intent, parent.namespace, plan_ctx.accounts)  # only for its checks
     if problem := taken_refusal(named_account(parent), plan_ctx.tenancy.namespaces):
         raise problem
     if intent.depends_on:

@@ -1,4 +1,9 @@
-"""Finds the objects of other parents that must stay in some Namespaces and CRDs: in inventories, and among the live objects."""
+"""Finds the objects of other parents that must stay in some Namespaces and CRDs: in inventories, and among the live objects.
+
+Deleting a Namespace or a CRD deletes all objects in it, so both are *containers*. Before a parent prunes one, it looks for
+contents that must stay, such as another parent's PersistentVolumeClaim with `deletion: Orphan`. It asks the inventories of the
+other parents, and lists the live objects for those that no inventory has.
+"""
 
 from collections.abc import Iterable, Mapping, Set
 from contextlib import suppress
@@ -42,13 +47,21 @@ def recorded_in(records: Mapping[Key, Record], containers: Set[Key]) -> list[tup
     """The records of the targets in these containers, each with its container."""
     candidates: Iterable[Record] = records.values()
     if isinstance(records, RecordIndex) and all(map(_is_namespace, containers)):
-        candidates = (records[key] for key in records.of(records.units_in({key.name for key in containers})))
-    return [(key, record) for record in candidates for key in containers_of(record.key, record.resource) if key in containers]
+        units = records.units_in({key.name for key in containers})  # the index saves a pass over all records
+        candidates = (records[key] for key in records.of(units))
+
+    inside: list[tuple[Key, Record]] = []
+    for record in candidates:
+        for container in containers_of(record.key, record.resource):
+            if container in containers:
+                inside.append((container, record))  # noqa: PERF401 - a generator for each record would be slower
+    return inside
 
 
 async def live_contents(reader: ClusterReader, containers: Set[Key], actor: Actor | None) -> list[tuple[Key, Manifest]]:
     """The metadata of the managed and the orphaned objects, each with its container. Raises Unavailable."""
     namespaces = sorted(key.name for key in containers if _is_namespace(key))
+    # Each query is a namespace and a label selector. A selector cannot say "or", so each label needs its own query.
     everywhere = [("", MANAGED), ("", ORPHANED)]
     in_namespaces = [(name, "") for name in namespaces] if len(namespaces) <= FEW_NAMESPACES else everywhere
     found: list[tuple[Key, Manifest]] = []
@@ -61,19 +74,25 @@ async def live_contents(reader: ClusterReader, containers: Set[Key], actor: Acto
 
     reader.doubt()  # the cached discovery may lack a new kind
     for resource in await reader.served():
-        if Key(*CRD, "", f"{resource.plural}.{resource.group}") in containers:
+        crd = Key(*CRD, "", f"{resource.plural}.{resource.group}")
+        if crd in containers:
             await gathered(search(resource, *query) for query in everywhere)
-        elif (
-            resource.namespaced
-            and {"list", "delete"} <= resource.verbs
-            and is_searched(Key(resource.group, resource.kind, "", ""))
-        ):
+        elif _is_searched_in_namespaces(resource):
             await gathered(search(resource, *query) for query in in_namespaces)
     return found
 
 
+def _is_searched_in_namespaces(resource: Resource) -> bool:
+    """Whether the objects of a kind are deleted with their Namespace, can be listed, and may be worth keeping."""
+    is_deleted_with_namespace = resource.namespaced and {"list", "delete"} <= resource.verbs
+    return is_deleted_with_namespace and is_searched(Key(resource.group, resource.kind, "", ""))
+
+
 class OtherContents:
-    """One search for one parent. The methods raise the problems of reading."""
+    """Searches for the contents of one parent's containers. Call `recorded`, and then `unrecorded`.
+
+    The methods raise the problems of reading.
+    """
 
     def __init__(self, plan_ctx: PlanContext, parent: Parent, actor: Actor | None, now: datetime) -> None:
         self._plan_ctx = plan_ctx
@@ -90,34 +109,44 @@ class OtherContents:
         namespaces = {key.name for key in containers if _is_namespace(key)}
         if not all(map(_is_namespace, containers)):  # a CRD concerns cluster-scoped targets, and those in every namespace
             namespaces.update(("", *self._plan_ctx.tenancy.namespaces))
-        return await self._of_parents(await Peers(self._plan_ctx, self._parent, self._now).reaching(namespaces), containers)
+        others = await Peers(self._plan_ctx, self._parent, self._now).reaching(namespaces)
+        return await self._of_parents(others, containers)
 
     async def unrecorded(self, containers: Set[Key]) -> list[Content]:
         """The further contents that the live objects show."""
         found = await live_contents(self._plan_ctx.reader, containers, self._actor)
-        parent_uids = {hold.parent async for _, item in paced(found) for hold in observe(item).holdings}
+
+        # The live objects may name parents whose inventories have not been checked yet.
+        parent_uids = set[str]()
+        async for _, item in paced(found):
+            parent_uids.update(hold.parent for hold in observe(item).holdings)
         others = filter(None, map(self._plan_ctx.parent_of, parent_uids - self._checked_parents))
         contents = await self._of_parents(others, containers)
 
         async for container, item in paced(found):
             key = Ref.of(item).key
-            if stay := why_unrecorded_stays(key, item, container, {self._parent.uid, *self._recorded.get(key, ())}):
+            checked_parents = {self._parent.uid, *self._recorded.get(key, ())}
+            if stay := why_unrecorded_stays(key, item, container, checked_parents):
                 contents.append(Content(container, stay, str(key)))
         return contents
 
     async def _of_parents(self, others: Iterable[Parent], containers: Set[Key]) -> list[Content]:
+        """The contents that must stay according to the inventories of these parents."""
         plan_ctx = self._plan_ctx
         contents = []
         for other in others:
             self._checked_parents.add(other.uid)
             records = await plan_ctx.records_of(other) if plan_ctx.records_of else {}
+
+            # An instance needs the CRDs of its chart, even if another parent has created them.
             installed = (key for key in containers if is_installed_for(other, records.get(key)))
             contents += [Content(key, Stay.ORPHAN, f"the CRDs of the chart of {other}") for key in installed]
+
             inside = recorded_in(records, containers)
             if not inside:
                 continue
 
-            # The other parent may not have recorded a change of its policy yet.
+            # The other parent may not have recorded a change to `deletion: Orphan` yet. For the `unmatched`, that is unclear.
             orphans, unmatched = await match_orphans(plan_ctx, other, {record.key: record for _, record in inside}, self._now)
             settings = ConfirmSettings(other)
             for container, record in inside:

@@ -24,27 +24,35 @@ from copyhold.policy.write.binding_denials import literal_roles
 async def decide_all(
     plan_ctx: PlanContext, parent: Parent, owner: Owner, items: list[Item], now: datetime
 ) -> tuple[Plan, float | None]:
-    """The plan, and the seconds until its first wait for a restore ends."""
+    """Decide each target, and order the decisions. Also returns the seconds until the first wait for a restore ends."""
     tenancy = plan_ctx.tenancy
     endings = plan_ctx.index.ending
+
+    # The table decides. A Job that was cleaned up and a cordoned namespace can then overrule it.
     decided = []
     async for item in paced(items):
         decision = decide(item, owner)
         decision = unless_cleaned_up(decision, endings, tenancy.namespaces)
         decided.append(unless_cordoned(decision, parent, tenancy))
+
+    # These rules need all decisions. The first lets a target wait while a backup may still restore it.
     decided, wait = await_restore(decided, parent, tenancy.namespaces, now)
-    owner = replace(owner, argument=rbac_argument(parent, plan_ctx.rbac_options))
     ordered = in_apply_order(outside_foreign_namespaces(decided), temporary=owner.temporary)
+
+    owner = replace(owner, argument=rbac_argument(parent, plan_ctx.rbac_options))  # for the remedy of an RBAC denial
     return Plan(owner, ordered), wait
 
 
 def owner_of(parent: Parent, identity: Identity | None, accounts: Accounts | None = None) -> Owner:
-    """The owner of a parent's targets, when the parent impersonates this ServiceAccount."""
-    name = f"{identity.namespace}/{identity.name}" if identity and identity != CALLER else ""
+    """Collect the facts about a parent that its decisions need, when it impersonates this ServiceAccount.
+
+    Without an identity, or with `CALLER`, it impersonates none.
+    """
+    account = f"{identity.namespace}/{identity.name}" if identity and identity != CALLER else ""
     return Owner(
         parent.manager,
         parent.uid,
-        name,
+        account,
         parent.traits.temporary,
         finalizer=parent.kind.target_finalizer,
         title=origin_title(parent),

@@ -1,4 +1,8 @@
-"""Reads the owner references between the targets of one parent."""
+"""Reads the owner references between the targets of one parent.
+
+If a target that must stay has an ownerReference to a target that is pruned, the garbage collector could delete both. Here, an
+*owner* in `Owners` is the object that such a reference names. The class `Owner` is the parent, as everywhere.
+"""
 
 from collections.abc import Iterable, Mapping, Set
 from contextlib import suppress
@@ -25,7 +29,8 @@ async def read_references(reader: ClusterReader, plan: Plan, records: Mapping[Ke
     """The references through which each removal could make the garbage collector delete a target that must stay."""
     decisions = {decision.key: decision for decision in plan.decisions}
     deleted = [removal.key for removal in plan.removals if removal.verb == Verb.REMOVE]
-    staying = {record.key async for record in paced(_in_reach(records, deleted)) if must_stay(record, decisions.get(record.key))}
+    candidates = _possible_dependents(records, deleted)
+    staying = {record.key async for record in paced(candidates) if must_stay(record, decisions.get(record.key))}
     staying.update(removal.key for removal in plan.removals if removal.verb == Verb.ORPHAN)
     owners, unread = await _read_owners(reader, plan.owner, records, staying)
     return references_in(plan, records, staying, owners, unread.keys())
@@ -33,17 +38,18 @@ async def read_references(reader: ClusterReader, plan: Plan, records: Mapping[Ke
 
 async def staying_dependents(reader: ClusterReader, owner: Owner, records: Mapping[Key, Record], key: Key) -> set[Key]:
     """The targets that must stay, and would be deleted with this one. Raises the problems of reading."""
-    staying = {record.key for record in _in_reach(records, [key]) if record.key != key and must_stay(record, None)}
+    candidates = _possible_dependents(records, [key])
+    staying = {record.key for record in candidates if record.key != key and must_stay(record, None)}
     owners, unread = await _read_owners(reader, owner, records, staying)
     if unread:
         raise unread[min(unread)]
     return dependents_by_owner(staying, owners).get(key, set())
 
 
-def _in_reach(records: Mapping[Key, Record], owners: Iterable[Key]) -> list[Record]:
-    """A namespaced object can own only objects in its namespace."""
+def _possible_dependents(records: Mapping[Key, Record], owners: Iterable[Key]) -> list[Record]:
+    """The records of the targets that these objects could own. A namespaced object owns only objects in its namespace."""
     namespaces = {key.namespace for key in owners}
-    if "" in namespaces:
+    if "" in namespaces:  # one of them is cluster-scoped
         return list(records.values())
     return [record for _, record in recorded_in(records, {Key(*NAMESPACE, "", name) for name in namespaces})]
 
@@ -71,6 +77,7 @@ async def _read_owners(
                 async for item in listed(reader, resource, "", f"{PARENT_PREFIX}{owner.parent}", actor, metadata=True):
                     owners[Ref.of(item).key] = owners_of(item, records)
 
+    # Each round reads the owners that the previous one has found, until no new target appears.
     while missing := [records[key] for key in keys if key in records and key not in owners]:
         if len(missing) > FEW_TARGETS:  # one list is cheaper than many gets
             await list_kinds_of(missing)

@@ -26,12 +26,16 @@ class ReadHooks:
         return await with_transfer(plan_ctx, parent, item)
 
     async def with_restored(self, live_reader: LiveReader, parent: Parent, items: list[Item], now: datetime) -> list[Item]:
-        """The desired items, with `Item.restored` for a kind whose targets have no origin annotation."""
+        """Mark the desired items whose objects a backup has restored. Only a kind without origin annotations needs this."""
         return items
 
 
 def read_hooks_of(parent: Parent) -> ReadHooks:
-    """The hooks of a parent."""
-    succeeds_replication = parent.kind.sharing_group == SHARING_GROUP and SUCCEEDS in parent.annotations
-    hooks: ReadHooks = wired("read_hooks", Variant.SUCCESSOR if succeeds_replication else parent.traits.variant)
+    """The hooks for a parent's kind.
+
+    A TenantResource or GlobalTenantResource whose annotation names a predecessor, such as one of Capsule, has its own hooks.
+    """
+    names_predecessor = parent.kind.sharing_group == SHARING_GROUP and SUCCEEDS in parent.annotations
+    variant = Variant.SUCCESSOR if names_predecessor else parent.traits.variant
+    hooks: ReadHooks = wired("read_hooks", variant)
     return hooks

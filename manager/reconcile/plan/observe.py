@@ -1,4 +1,4 @@
-"""Finds the live object of each rendered or recorded target, and evaluates its condition."""
+"""Builds the `Item` of each rendered or recorded target: its live object, its other parents, and its `policy.condition`."""
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
@@ -43,22 +43,26 @@ async def observe_targets(
     """One item for each target of the requested units."""
     parent = inputs.parent
     live_reader = _live_reader(plan_ctx, inputs.parent, inputs.actor)
+
+    # The targets that are rendered.
     desired = [target for key, target in rendering.desired.items() if request.only is None or key in request.only]
     rendered_items = await _desired_items(plan_ctx, live_reader, parent, desired, records, request, rendering.observed)
     rendered_items = await read_hooks_of(parent).with_restored(live_reader, parent, rendered_items, request.now)
 
+    # The targets that are only recorded. One that has become a hook of its Helm chart is orphaned instead of deleted.
     chart_hooks = [hook for instance in rendering.instances.values() for hook in instance.hooks]
-    keys = records.of(None if request.frozen else request.units)
+    keys = records.of(None if request.frozen else request.units)  # None means all
     unrendered = [records[key] for key in keys if key not in rendering.desired and key not in rendering.kept_records]
     is_unwanted = partial(is_certainly_unwanted, rendering, inputs.intent, plan_ctx.tenancy)
     failures = rendering.failures(inputs.intent, plan_ctx.tenancy)
     leaving = (orphaning_hooks(record, chart_hooks) for record in unrendered if _is_requested(record, request, plan_ctx))
-    return rendered_items + await gathered(
+    unrendered_items = await gathered(
         _unrendered_item(
             plan_ctx, live_reader, parent, with_failed_sharers(failures, record), is_unwanted=is_unwanted(record), request=request
         )
         for record in leaving
     )
+    return rendered_items + unrendered_items
 
 
 async def observe_records(
@@ -66,7 +70,7 @@ async def observe_records(
 ) -> list[Item]:
     """One item for each requested record, as if nothing were rendered."""
     live_reader = _live_reader(plan_ctx, parent, actor)
-    if parent.traits.temporary:  # `copyhold rbac` needs the template, which may be deleted
+    if parent.traits.temporary:  # do not suggest `copyhold rbac` for a permit: it needs the template, which may be deleted
         live_reader = replace(live_reader, argument="")
     requested = [record for key, record in records.items() if request.only is None or key in request.only]
     items = await gathered(
@@ -76,6 +80,7 @@ async def observe_records(
 
 
 def _is_requested(record: Record, request: PlanRequest, plan_ctx: PlanContext) -> bool:
+    """Whether the request covers a target that is recorded but not rendered."""
     if request.only is not None and record.key not in request.only:
         return False
     if request.frozen and record.unit in request.frozen | {SHARED}:
@@ -109,6 +114,7 @@ async def _desired_items(
     observed: Mapping[Key, Live | None],
 ) -> list[Item]:
     """One item for each desired target. Conditions are evaluated in one batch, on objects read as the ServiceAccount."""
+    # A condition needs the whole object, so its metadata need not be read again.
     conditional = [target for target in desired if target.policy.condition]
     found = await gathered(_read_for_condition(live_reader, target) for target in conditional)
     bodies = dict(zip((target.key for target in conditional), found, strict=True))
@@ -116,12 +122,16 @@ async def _desired_items(
     already_read = {key: observe(body) if isinstance(body, dict) else None async for key, body in paced(bodies.items())}
     already_read.update(observed)
 
+    # Most other targets are in the index. The rest need requests.
     manager = parent.manager
     from_index: dict[Key, Item] = {}
     to_read: list[Desired] = []
     async for target in paced(desired):
         key = target.key
-        item = None if key in already_read else _cached_item(live_reader, manager, target, records.get(key), request)
+        if key in already_read:
+            to_read.append(target)
+            continue
+        item = _cached_item(live_reader, manager, target, records.get(key), request)
         if item is None:
             to_read.append(target)
         else:
@@ -146,6 +156,7 @@ async def _desired_items(
 async def _evaluate_conditions(
     plan_ctx: PlanContext, targets: Sequence[Desired], bodies: Mapping[Key, Manifest | Problem | None], now: datetime
 ) -> dict[Key, bool | Problem]:
+    """The result of each target's condition. A target that could not be read gets the problem of its read."""
     asked = [(target.policy.condition or "", bodies[target.key]) for target in targets]
     readable = [(text, body) for text, body in asked if not isinstance(body, Problem)]
     verdicts = iter(await plan_ctx.renderer.conditions(readable, now) if readable else [])
@@ -162,16 +173,19 @@ def _with_field_path(verdict: bool | Problem, target: Desired) -> bool | Problem
     if not isinstance(verdict, Problem):
         return verdict
     group = target.groups[0].path
-    return verdict.reworded(f"{group}.policy.condition{', ' if verdict.message.startswith('line ') else ': '}{verdict}")
+    separator = ", " if verdict.message.startswith("line ") else ": "
+    return verdict.reworded(f"{group}.policy.condition{separator}{verdict}")
 
 
 def _cached_item(
     live_reader: LiveReader, manager: str, target: Desired, record: Record | None, request: PlanRequest
 ) -> Item | None:
-    """The item of a target that needs no request. This is the common case, and avoids a task for each target."""
+    """The item of a target that needs no request, or else None. This common case avoids a task for each target."""
     key = target.key
     is_cached, live = live_reader.cached(resource_of(target), key, record, fresh=key in request.fresh)
-    if not is_cached or (live is not None and live.held_by(manager) is None):
+    if not is_cached:
+        return None
+    if live is not None and live.held_by(manager) is None:  # the parent does not own it yet
         return None
     if live is not None and len(live.holdings) > 1:  # another parent may transfer it, or take precedence
         return None
@@ -179,13 +193,14 @@ def _cached_item(
 
 
 async def _read_for_condition(live_reader: LiveReader, target: Desired) -> Manifest | Problem | None:
+    """Read the whole target. Returns None if it is absent, and the problem if it cannot be read."""
     try:
         return await live_reader.body(resource_of(target), target.key)
     except Problem as problem:
         explained = await live_reader.explain(problem)
-        return (
-            explained.reworded(f"{explained} (policy.condition reads the target)") if isinstance(problem, Forbidden) else problem
-        )
+        if isinstance(problem, Forbidden):
+            return explained.reworded(f"{explained} (policy.condition reads the target)")
+        return problem
 
 
 async def _desired_item(
@@ -204,10 +219,11 @@ async def _desired_item(
         if target.key not in already_read:
             live = await live_reader.live(resource_of(target), target.key, record, fresh=target.key in request.fresh)
     except Problem as problem:
-        condition = await live_reader.explain(problem)
-    live = live and hooks_of_kind(parent.kind).without_unproven(live, target.key, record, parent)
+        condition = await live_reader.explain(problem)  # `Item.condition` also carries the problem of a read
+    if live is not None:  # drop the parent's own holding if a user may have forged it
+        live = hooks_of_kind(parent.kind).without_unproven(live, target.key, record, parent)
 
-    # The other parents of the object: their rank, and what their inventories prove.
+    # The other parents of the object: their rank, the fields that permits override, and what their inventories prove.
     peers = tuple(map(Peer, live_reader.other_parents(live, parent.manager)))
     is_terminating = live_reader.namespace_is_terminating(target.key)
     item = Item(target.key, target, live, record, condition, peers=peers, namespace_terminating=is_terminating)
@@ -237,7 +253,10 @@ async def _desired_item(
 async def _with_comparison(
     live_reader: LiveReader, item: Item, target: Desired, compare: Callable[[Item, Manifest], Item]
 ) -> Item:
-    """Compare the whole object with a digest. The write is then pinned to the version that was compared."""
+    """Read the whole object, and let `compare` note in the item whether it has been edited.
+
+    The write is then pinned to the version that was compared.
+    """
     try:
         found = await live_reader.body(resource_of(target), target.key)
     except Problem as problem:
@@ -251,18 +270,19 @@ async def _unrendered_item(
     """The item of a target that is recorded but not rendered. Unless it `is_unwanted`, a failure may be the cause."""
     live: Live | None = None
     read_problem: Problem | None = None
-    if is_unwanted or parent.traits.finalizes_targets:  # if another client deleted the target, its finalizer must be removed
+    # Some kinds put a finalizer on their targets. It must be removed if another client has deleted the target, wanted or not.
+    if is_unwanted or parent.traits.finalizes_targets:
         try:
             live = await live_reader.live(resource_of(record), record.key, record, fresh=record.key in request.fresh)
         except Problem as problem:
             # A failed read postpones the removal, unless the kind is unknown.
             is_unwanted = is_unwanted and problem.reason == Reason.KIND_UNKNOWN
             read_problem = await live_reader.explain(problem)
+
     peers = tuple(map(Peer, live_reader.other_parents(live, parent.manager)))
     is_terminating = live_reader.namespace_is_terminating(record.key)
-    item = Item(
-        record.key, None, live, record, read_problem or True, known=is_unwanted, peers=peers, namespace_terminating=is_terminating
-    )
+    condition = read_problem or True  # `Item.condition` also carries the problem of a read
+    item = Item(record.key, None, live, record, condition, known=is_unwanted, peers=peers, namespace_terminating=is_terminating)
     item = ranked(item, parent, live_reader.actor.identity, plan_ctx.parent_of, plan_ctx.tenancy)
     item = with_overrides(item, parent, plan_ctx.parent_of, request.now)
     return await with_eviction(plan_ctx, parent, item)

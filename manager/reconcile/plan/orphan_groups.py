@@ -1,4 +1,9 @@
-"""Finds the records whose group has changed to `deletion: Orphan`, before anything can be pruned."""
+"""Finds the records whose group has changed to `deletion: Orphan`, before anything can be pruned.
+
+A user may set `deletion: Orphan` on a group and delete the parent at once. The records then still say `Remove`, and the targets
+would be deleted. So the groups are rendered to find their targets. Where that gives no answer, it counts how clearly a group's
+text *mentions* a target's kind and name.
+"""
 
 from collections.abc import Mapping
 from datetime import datetime
@@ -20,7 +25,7 @@ from copyhold.policy.render.producers.departure import departures
 async def match_orphans(
     plan_ctx: PlanContext, parent: Parent, records: Mapping[Key, Record], now: datetime
 ) -> tuple[dict[Key, Record], dict[Key, str]]:
-    """The changed records, and a message for each one that cannot be matched.
+    """Return the records that change to Orphan, and a message for each target that is kept because its group is unclear.
 
     It renders nothing if the status shows that the records were matched to these groups already.
     """
@@ -34,27 +39,36 @@ async def match_orphans(
         return {}, dict.fromkeys(removable, KEPT_AFTER_ERROR.format(cause=problem))
 
     orphaning = [group for group in intent.groups if group.policy.deletion is Deletion.ORPHAN]
-    others = [group for group in intent.groups if group.policy.deletion is Deletion.REMOVE]
-    in_orphaning = list(map(Mentions, orphaning))
-    in_others = list(map(Mentions, others))
+    removing = [group for group in intent.groups if group.policy.deletion is Deletion.REMOVE]
+    orphan_mentions = list(map(Mentions, orphaning))
+    remove_mentions = list(map(Mentions, removing))
 
-    keys = {key async for key in paced(removable) if _is_mentioned(key, in_orphaning)}
+    # Render the targets that a group with Orphan may have: first with these groups, and the rest with the other groups.
+    keys = {key async for key in paced(removable) if _is_mentioned(key, orphan_mentions)}
     by_orphan_groups = await sample(plan_ctx, parent, intent, orphaning, keys, now)
-    by_remove_groups = await sample(plan_ctx, parent, intent, others, keys - by_orphan_groups.desired.keys(), now)
+    by_remove_groups = await sample(plan_ctx, parent, intent, removing, keys - by_orphan_groups.desired.keys(), now)
 
+    # Guess the policy of the targets that no group has rendered.
     matched = list(by_orphan_groups.desired)
     unmatched = {}
     has_left = departures(intent, plan_ctx.tenancy, plan_ctx.reserved)
     async for key in paced(keys.difference(by_orphan_groups.desired, by_remove_groups.desired)):
         left = has_left(records[key])
         may_be_removed = left or key in by_remove_groups.unknown
-        remove_mention = max((mentions(key) if may_be_removed else Mention.NONE for mentions in in_others), default=None)
-        orphan_mention = max(mentions(key) for mentions in in_orphaning)
+        if not removing:
+            remove_mention = None
+        elif may_be_removed:
+            remove_mention = max(mentions(key) for mentions in remove_mentions)
+        else:  # the groups with Remove were rendered, and do not have it
+            remove_mention = Mention.NONE
+        orphan_mention = max(mentions(key) for mentions in orphan_mentions)
         deletion = guess(orphan_mention, remove_mention, failed=key in by_orphan_groups.unknown, left=left)
+
+        is_weak_guess = deletion is Deletion.ORPHAN and orphan_mention is Mention.POSSIBLE
         if deletion is None:
             failure = by_orphan_groups.unknown.get(key) or by_remove_groups.unknown.get(key)
             unmatched[key] = KEPT_AS_AMBIGUOUS.format(cause=failure or "a group with deletion: Remove names it too")
-        elif deletion is Deletion.ORPHAN and orphan_mention is Mention.POSSIBLE and is_binding(key):
+        elif is_weak_guess and is_binding(key):
             # A wrong guess would keep access.
             unmatched[key] = KEPT_AFTER_ERROR.format(cause=by_orphan_groups.unknown[key])
         elif deletion is Deletion.ORPHAN:
@@ -63,6 +77,7 @@ async def match_orphans(
 
 
 def _is_removable(record: Record) -> bool:
+    """Whether the record says Remove, and its target exists or may just have been created."""
     return record.policy.deletion is Deletion.REMOVE and bool(record.uid or record.pending)
 
 

@@ -1,4 +1,10 @@
-"""Renders other parents to find out whether they want a target. Their inventories may lag, or be on another replica."""
+"""Renders other parents to find out whether they want a target. Their inventories may lag, or be on another replica.
+
+For example, a ConfigMap moves from the spec of parent A to that of parent B. Before A prunes it, `claims` renders B, and finds
+that B wants it. `compare` finds out whether the parents of a shared object want the same values, and `without_granted` which
+people another parent still names in a shared binding.
+Two parents are *related* if they may share an object without `creation: Merge`.
+"""
 
 import asyncio
 from collections.abc import Iterator, Mapping, Set
@@ -8,7 +14,7 @@ from itertools import chain, compress
 
 from copyhold.apis.copyhold.globaltenantresource import KIND as GLOBAL_RESOURCE
 from copyhold.apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
-from copyhold.apis.intent import Creation
+from copyhold.apis.intent import Creation, Group, Intent
 from copyhold.apis.kind import Kind, Parent
 from copyhold.apis.meta import Key
 from copyhold.apis.problems import Blocked, Invalid, QuotaExceeded, Stale, Unavailable
@@ -51,7 +57,10 @@ class Peers:
         self.sources: set[Source] = set()  # the sources that the claims depend on
 
     async def compare(self, items: list[Item]) -> list[Item]:
-        """The items, with `Desired.peers` for each shared target that has changed or is in conflict."""
+        """Add to each shared target that has changed or is in conflict the fields in which its other parents want other values.
+
+        The result is in `Desired.peers`.
+        """
         compared: dict[Key, Desired] = {}
         for uid, targets in sorted(_targets_to_compare(items).items()):
             other = self._plan_ctx.parent_of(uid)
@@ -70,7 +79,10 @@ class Peers:
         return [replace(item, desired=compared[item.key]) if item.key in compared else item for item in items]
 
     async def without_granted(self, subjects: Mapping[Key, Subjects], items: Mapping[Key, Item]) -> dict[Key, Subjects]:
-        """The subjects of bindings, without the people whom an equal or superior parent of a binding may name."""
+        """Remove from the subjects of shared bindings the people whom an equal or superior parent may still name.
+
+        If it is unknown what such a parent wants, no subject of its binding is returned.
+        """
         by_parent: dict[str, set[Key]] = {}
         for key in subjects:
             for hold in set(items[key].managed_by).difference(items[key].lower):
@@ -89,9 +101,8 @@ class Peers:
                     result[key] = Subjects()
                     continue
                 named = names_in(found.desired.get(key))
-                result[key] = replace(
-                    result[key], people=frozenset(person for person in result[key].people if person.name not in named)
-                )
+                unnamed = frozenset(person for person in result[key].people if person.name not in named)
+                result[key] = replace(result[key], people=unnamed)
         return result
 
     async def claims(self, plan: Plan) -> dict[Key, list[Claim]]:
@@ -111,9 +122,10 @@ class Peers:
 
         # Ask each parent that may have targets in these namespaces.
         namespaces = {key.namespace for key in removals}
-        if not plan.owner.traits.has_groups and self._parent.namespace:
-            tenancy = self._plan_ctx.tenancy  # the other instances of its team can render objects elsewhere too
-            namespaces.update((self._parent.namespace, *tenancy.members(tenancy.owner.get(self._parent.namespace, ""))))
+        home = self._parent.namespace
+        if not plan.owner.traits.has_groups and home:  # the other instances of its team can render objects elsewhere too
+            tenancy = self._plan_ctx.tenancy
+            namespaces.update((home, *tenancy.members(tenancy.owner.get(home, ""))))
         risks_data = any(has_data(removal.item.record) for removal in removals.values())
         for other in await self.reaching(namespaces):
             if not _may_take_over(other, risks_data=risks_data):
@@ -123,11 +135,14 @@ class Peers:
         return claims
 
     async def _unpermitted_claims(self, owner: Owner, decision: Decision) -> list[Claim]:
-        """The other parents of a shared object, if none of them is known to be able to create it."""
+        """A claim for each other parent of a shared object, if none of them is known to be able to create it. Otherwise none."""
         unable = []
         for hold in decision.item.managed_by:
             other = self._plan_ctx.parent_of(hold.parent)
-            if other is None or (permitted := await self._may_create(other, owner, decision)):
+            if other is None:
+                return []
+            permitted = await self._may_create(other, owner, decision)
+            if permitted:
                 return []
             unable.append(Claim(other.uid, self._title_of(other), tenant=True, permitted=permitted, shares=True))
         return unable
@@ -138,7 +153,7 @@ class Peers:
         tenancy = plan_ctx.tenancy
         tenants = {tenancy.owner[name] for name in namespaces if name in tenancy.owner}
         tenant_namespaces = list(chain.from_iterable(map(tenancy.members, tenants)))
-        places = sorted(tenant_namespaces) if len(tenant_namespaces) <= FEW_NAMESPACES else [""]
+        places = sorted(tenant_namespaces) if len(tenant_namespaces) <= FEW_NAMESPACES else [""]  # "" means all
 
         newer = await self._newer_than_cache(GLOBAL_RESOURCE, [""])
         newer |= await self._newer_than_cache(TENANT_RESOURCE, places)
@@ -174,6 +189,7 @@ class Peers:
         title = self._title_of(other)
         false_conditions = await self._false_conditions(found)
 
+        # Find the removed targets that it wants, and keep those from which the removal would take something.
         keys = [
             *_rendered_and_wanted(found, other, removals, false_conditions, related=related),
             *_possibly_wanted(found, other, removals, named, related=related),
@@ -183,13 +199,22 @@ class Peers:
         if keys:
             self.sources.update(found.sources)
 
+        # Each claim says how certain it is, and whether the other parent could create the object.
         claims = {}
         permissions = await gathered(self._may_create(other, owner, removals[key]) for key in keys)
         for key, permitted in zip(keys, permissions, strict=True):
             rendered = key in found.desired
             via = found.desired[key].lineage.via if rendered else None
-            claim = Claim(other.uid, title, other.kind.namespaced, rendered, rendered or key in named, permitted, via)
-            claims[key] = replace(claim, by_failed_item=key in found.of_items)
+            claims[key] = Claim(
+                other.uid,
+                title,
+                tenant=other.kind.namespaced,
+                rendered=rendered,
+                named=rendered or key in named,
+                permitted=permitted,
+                via=via,
+                by_failed_item=key in found.of_items,
+            )
         return claims
 
     async def _needs_target(self, other: Parent, owner: Owner, removal: Decision, desired: Desired | None) -> bool:
@@ -226,25 +251,9 @@ class Peers:
         except Invalid:
             return Sample(), set()  # it renders nothing, and its own status reports the error
 
-        # Rendering all units of a parent is costly. If it is Ready, that is done only for the targets that it names or manages.
-        weakest_mention = Mention.PATTERN if _ready(other) == "True" and not are_managed else Mention.POSSIBLE
-        # A new instance of the same Template may be this instance under another name.
-        is_renamed = other.template is not None and other.template == self._parent.template and not other.status.get("size")
-        groups = []
-        asked = set[Key]()
-        named = set[Key]()
-        for group in intent.groups:
-            mentions = Mentions(self._plan_ctx.instances.with_texts(group) if self._plan_ctx.instances else group)
-            found = {}
-            async for key in paced(keys):
-                mention = mentions(key)
-                if mention and (mention >= weakest_mention or unit_for(intent, key)):
-                    found[key] = mention
-            if found:
-                groups.append(group)
-            asked.update(found)
-            named.update(key for key, mention in found.items() if mention >= Mention.PATTERN or is_renamed)
+        groups, asked, named = await self._mentions_in(other, intent, keys, are_managed=are_managed)
 
+        # The parents of tenants share one time limit. After it, their targets count as unknown.
         loop = asyncio.get_running_loop()
         started = loop.time()
         try:
@@ -256,14 +265,49 @@ class Peers:
             if other.kind.namespaced:
                 self._tenant_seconds_left -= loop.time() - started
 
+    async def _mentions_in(
+        self, other: Parent, intent: Intent, keys: Set[Key], *, are_managed: bool
+    ) -> tuple[list[Group], set[Key], set[Key]]:
+        """Search the text of another parent's groups for these targets.
+
+        Returns the groups that are worth rendering, the targets that they may have, and those among them that they name.
+        """
+        # Rendering all units of a parent is costly. If it is Ready, that is done only for the targets that it names or manages.
+        weakest_mention = Mention.PATTERN if _ready_status(other) == "True" and not are_managed else Mention.POSSIBLE
+        # A new instance of the same Template, which has no targets yet, may be this instance under another name.
+        has_same_template = other.template is not None and other.template == self._parent.template
+        is_renamed = has_same_template and not other.status.get("size")
+
+        groups = []
+        asked = set[Key]()
+        named = set[Key]()
+        for group in intent.groups:
+            mentions = Mentions(self._plan_ctx.instances.with_texts(group) if self._plan_ctx.instances else group)
+            found = {}
+            async for key in paced(keys):
+                mention = mentions(key)
+                if not mention:
+                    continue
+                if mention >= weakest_mention or unit_for(intent, key):  # a single unit is cheap to render
+                    found[key] = mention
+            if found:
+                groups.append(group)
+            asked.update(found)
+            named.update(key for key, mention in found.items() if mention >= Mention.PATTERN or is_renamed)
+        return groups, asked, named
+
     async def _may_create(self, other: Parent, owner: Owner, decision: Decision) -> bool | None:
-        """Whether a local parent could create the object as it is now. None if the dry run has no answer."""
+        """Whether another parent could create the object as it is now. None if the dry run has no answer.
+
+        Only a TenantResource is checked, and any local parent if the owner belongs to the platform. All others count as able.
+        """
         plan_ctx = self._plan_ctx
         key = decision.key
         is_checked = other.kind is TENANT_RESOURCE or (other.is_local and not owner.local)
         if not is_checked or plan_ctx.check_create is None:
             return True
-        if key[:3] in self._unanswered:
+        group_kind_namespace = key[:3]
+        if group_kind_namespace in self._unanswered:
             return None
 
         resource = await current_resource(plan_ctx.reader, resource_of(decision.source))
@@ -281,7 +325,7 @@ class Peers:
         except Blocked:
             return False
         except Unavailable:
-            self._unanswered.add(key[:3])
+            self._unanswered.add(group_kind_namespace)
             return None  # the status reports it; one tenant's webhook must not delay the removals of the others
         return True
 
@@ -305,10 +349,11 @@ def _targets_to_compare(items: list[Item]) -> dict[str, dict[Key, Desired]]:
 
 
 def _is_comparable(other: Parent) -> bool:
+    """Whether the values that another parent renders count: it is no permit, and it is neither cordoned nor deleted."""
     return not (other.traits.temporary or other.cordoned or other.deleting)
 
 
-def _ready(parent: Parent) -> str:
+def _ready_status(parent: Parent) -> str:
     """The status of the Ready condition for the current generation."""
     ready = ready_of(parent.status)
     return str(ready["status"]) if ready.get("observedGeneration") == parent.generation else "Unknown"
@@ -324,7 +369,8 @@ def _rendered_and_wanted(
             continue  # the other parent copies it from a target that is removed too
         if desired.policy.condition in false_conditions:
             continue
-        has_joined = related and not desired.policy.condition and any(hold.parent == other.uid for hold in item.managed_by)
+        shares_freely = related and not desired.policy.condition
+        has_joined = shares_freely and any(hold.parent == other.uid for hold in item.managed_by)
         if has_joined or _can_join(desired, removals[key], related=related):
             yield key
 
@@ -346,10 +392,13 @@ def _possibly_wanted(
 
 
 def _may_take_over(other: Parent, *, risks_data: bool) -> bool:
-    """Whether a parent may still adopt a target. A Ready instance has adopted all, unless its Template was just edited."""
+    """Whether another parent may still adopt a target, so that it is worth rendering."""
     if other.deleting or other.traits.temporary:
         return False
-    return other.traits.has_groups or risks_data or _ready(other) != "True"
+    if other.traits.has_groups:
+        return True
+    # It is an instance. If it is Ready, it has adopted all that it wants, unless its Template was just edited.
+    return risks_data or _ready_status(other) != "True"
 
 
 def _can_join(desired: Desired, decision: Decision, *, related: bool) -> bool:

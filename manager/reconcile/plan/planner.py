@@ -15,7 +15,7 @@ from copyhold.manager.reconcile.plan.hooks import read_hooks_of
 from copyhold.manager.reconcile.plan.indirect_copies import without_detours
 from copyhold.manager.reconcile.plan.observe import observe_targets
 from copyhold.manager.reconcile.plan.peers import Peers
-from copyhold.manager.reconcile.plan.proposal import Proposal, budgeted
+from copyhold.manager.reconcile.plan.proposal import Proposal, with_delete_budget
 from copyhold.manager.reconcile.plan.unresolved import unresolved_shared, with_sharers
 from copyhold.manager.reconcile.plan.withheld_bindings import withheld_bindings
 from copyhold.manager.reconcile.plan.without_rendering import propose_nothing
@@ -53,7 +53,7 @@ async def propose(
     """`plan_units` within the delete budget, for a preview. `intent` replaces the parent's own."""
     intent = intent or parent.intent()
     proposal = await plan_units(plan_ctx, parent, intent, indexed(records), request, {})
-    return budgeted(proposal, parent, records, request, departures(intent, plan_ctx.tenancy, plan_ctx.reserved))
+    return with_delete_budget(proposal, parent, records, request, departures(intent, plan_ctx.tenancy, plan_ctx.reserved))
 
 
 async def plan_units(
@@ -63,14 +63,14 @@ async def plan_units(
 
     Raises Invalid (spec), Blocked (ServiceAccount, tenant) and Unavailable. Problems of sources and targets are in the result.
     """
-    if not isinstance(gate(intent.gate, request.now), Open):
+    if not isinstance(gate(intent.gate, request.now), Open):  # a permit that is not active wants no target
         return await propose_nothing(plan_ctx, parent, records, request)
 
     # 1. Select the units.
     actor = Actor(account(intent, parent.namespace, plan_ctx.accounts), parent.uid)
     owner = await _owner(plan_ctx, parent, intent, actor.identity)
     selection, units, frozen = await _select(plan_ctx, parent, intent, request.units)
-    if skipped := skipped_named_namespaces(parent, records.units):
+    if skipped := skipped_named_namespaces(parent, records.units):  # a parent from an earlier release may skip `kube-*`
         units = [unit for unit in units if unit.namespace not in skipped]
 
     # 2. Read the sources, and render. A rendering that exceeds the memory of concurrent plans is repeated with new inputs.
@@ -85,7 +85,9 @@ async def plan_units(
         inputs, rendering = await plan_ctx.memory.run(read_and_render, _undo_of_reads(reads))
     else:
         inputs, rendering = await read_and_render()
-    is_unplanned = _unplanned(request, selection, frozen)
+
+    # A target that also belongs to a failed or an unplanned unit stays shared.
+    is_unplanned = _test_for_unplanned(request, selection, frozen)
     desired = with_sharers(rendering, intent, plan_ctx.tenancy, records, frozen, is_unplanned)
     rendering.desired = desired
 
@@ -102,15 +104,20 @@ async def plan_units(
     withheld = plan.having(await withheld_bindings(plan_ctx, inputs, rendering, items, request))
     withheld = with_item_changes(withheld, parent, intent, inputs.item_digests)
 
+    renders_for_others = concerns_others(desired, records, request.units)
+    needs_full_reconcile = renders_for_others or _prunes_for_others(plan, intent, plan_ctx.tenancy, request)
+    if not owner.traits.all_or_nothing:  # record for each withdrawn target which plan has withdrawn it, and what replaces it
+        plan = number_plan(plan, records, inputs.bases.follows)
+
     return Proposal(
-        plan=plan if owner.traits.all_or_nothing else number_plan(plan, records, inputs.bases.follows),
+        plan=plan,
         identity=actor.identity,
         selection=selection,
         problems=tuple(rendering.problems),
         kept_records=rendering.kept_records,
         sources={source: frozenset(units) for source, units in inputs.sources.items()},
         kinds=frozenset(map(resource_of, desired.values())),
-        requeue_after=min(wait or CONDITION_PERIOD, CONDITION_PERIOD) if _uses_clock(intent) else rendering.next_plan(wait),
+        requeue_after=_seconds_to_next_plan(intent, rendering, wait),
         instances=rendering.instances,
         failed=rendering.failed,
         frozen=frozen,
@@ -122,25 +129,24 @@ async def plan_units(
         item_digests=inputs.item_digests,
         unresolved=unresolved_shared(rendering, intent, plan_ctx.tenancy, records),
         withheld={decision.key: decision for decision in withheld.decisions},
-        needs_full_reconcile=concerns_others(desired, records, request.units)
-        or _prunes_for_others(plan, intent, plan_ctx.tenancy, request),
+        needs_full_reconcile=needs_full_reconcile,
     )
 
 
 def _keys_to_read(parent: Parent, owner: Owner, desired: Set[Key], records: RecordIndex) -> Set[Key]:
-    """The targets for which the index is not enough.
-
-    It does not show Capsule's field managers, and a target that is about to be frozen is never repaired later.
-    """
-    if owner.predecessor or (owner.may_freeze and is_restored(parent)):
+    """The targets to read from the API server, because the index is not enough."""
+    if owner.predecessor:  # the index does not show Capsule's field managers
         return desired
-    return desired & records.keys() if owner.may_freeze else frozenset()
+    if not owner.may_freeze:
+        return frozenset()
+    # An instance is about to leave its targets unchanged for good, so an outdated entry would never be corrected.
+    return desired if is_restored(parent) else desired & records.keys()
 
 
 def with_item_changes(
     plan: Plan, parent: Parent, intent: Intent, digests: ItemDigests, problems: Iterable[UnitProblem] = ()
 ) -> Plan:
-    """Mark the decisions that skip their wave because of an item of `forEach`."""
+    """In a rollout, mark the decisions that need not wait for their wave, because an item of `forEach` has caused them."""
     if intent.rollout is None or not any(group.for_each for group in intent.groups):
         return plan
     failed = (problem.part for problem in problems if problem.item)
@@ -148,7 +154,7 @@ def with_item_changes(
     return with_item_edits(plan, digests, parent.generation, failed, selection_digests(intent), is_immediate)
 
 
-def _unplanned(request: PlanRequest, selection: Selection, frozen: frozenset[str]) -> Callable[[str], bool] | None:
+def _test_for_unplanned(request: PlanRequest, selection: Selection, frozen: frozenset[str]) -> Callable[[str], bool] | None:
     """A test for the selected units that a plan does not render completely, or None if it renders all."""
     if request.units is None and not frozen:
         return None
@@ -165,6 +171,7 @@ def _prunes_for_others(plan: Plan, intent: Intent, tenancy: Tenancy, request: Pl
 
 
 def _items_by_unit(units: frozenset[str] | None) -> dict[str, set[Key]]:
+    """The items to render for each unit of which only some parts are requested."""
     found: dict[str, set[Key]] = {}
     for unit, item in map(split_part, filter(is_part, units or ())):
         found.setdefault(unit, set()).add(item_key(item))
@@ -191,17 +198,33 @@ async def _owner(plan_ctx: PlanContext, parent: Parent, intent: Intent, identity
 async def _select(
     plan_ctx: PlanContext, parent: Parent, intent: Intent, units: frozenset[str] | None
 ) -> tuple[Selection, list[Unit], frozenset[str]]:
-    """The parent's selection, the requested units that must be rendered, and the frozen units."""
+    """The parent's selection, the requested units that must be rendered, and the frozen units, whose targets stay unchanged."""
     selection = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved)
-    if (problem := cordon(parent, parent.namespace, plan_ctx.tenancy)) and parent.kind.finalizer not in parent.finalizers:
-        raise problem  # the finalizer must be added before the first write
+    cordoned = cordon(parent, parent.namespace, plan_ctx.tenancy)
+    if cordoned and parent.kind.finalizer not in parent.finalizers:
+        raise cordoned  # the finalizer must come before the first write, and cannot be added in a cordoned namespace
+
     requested = {split_part(name)[0] for name in units or ()}
     keys = list(selection.units) if units is None else sorted(key for key in requested if key in selection.units)
-    if intent.instance and plan_ctx.instances and not frozen_units(plan_ctx, parent, intent).issuperset(keys):
-        await plan_ctx.instances.sync(parent, intent)
+
+    # An instance waits for the current version of its Template, unless all of these units are frozen.
+    instances = plan_ctx.instances if intent.instance else None
+    if instances and not frozen_units(plan_ctx, parent, intent).issuperset(keys):
+        await instances.sync(parent, intent)
     frozen = frozenset(unit for unit in frozen_units(plan_ctx, parent, intent) if unit in selection.units)
     return selection, [selection.units[key] for key in keys if key not in frozen], frozen
 
 
+def _seconds_to_next_plan(intent: Intent, rendering: Rendering, wait: float | None) -> float | None:
+    """When to plan again without an event. `wait` is the time until a wait for a restore ends."""
+    if _uses_clock(intent):
+        return min(wait or CONDITION_PERIOD, CONDITION_PERIOD)
+    return rendering.next_plan(wait)
+
+
 def _uses_clock(intent: Intent) -> bool:
-    return any(text and uses_now(text) for group in intent.groups for text in (group.policy.condition, group.policy.ready_expr))
+    """Whether a condition or a health check uses `now`."""
+    for group in intent.groups:
+        if any(text and uses_now(text) for text in (group.policy.condition, group.policy.ready_expr)):
+            return True
+    return False

@@ -25,26 +25,26 @@ class Proposal:
     """A plan, and the other results of planning."""
 
     plan: Plan
-    identity: Identity | None = None
-    selection: Selection = field(default_factory=lambda: Selection({}))
+    identity: Identity | None = None  # the ServiceAccount
+    selection: Selection = field(default_factory=lambda: Selection({}))  # all units of the scope
     problems: tuple[UnitProblem, ...] = ()
     kept_records: Mapping[Key, Record] = field(default_factory=dict)  # of targets without a decision, as after a faulty manifest
-    sources: Mapping[Source, frozenset[str]] = field(default_factory=dict)
+    sources: Mapping[Source, frozenset[str]] = field(default_factory=dict)  # what was read, and for which units
     kinds: frozenset[Resource] = frozenset()  # the resources to watch
     requeue_after: float | None = None  # seconds
-    prune_message: str = ""
+    prune_message: str = ""  # why the delete budget blocks removals
     needs_full_reconcile: bool = False  # the planned units affect others
     instances: Mapping[str, RenderedInstance] = field(default_factory=dict)  # by unit
     failed: Mapping[str, Problem] = field(default_factory=dict)  # the units that could not be rendered at all
     frozen: frozenset[str] = frozenset()  # the units that are neither rendered nor planned
-    hints: ScopeHints = field(default_factory=ScopeHints)
-    findings: Mapping[str, Sequence[Finding]] = field(default_factory=dict)  # by unit
+    hints: ScopeHints = field(default_factory=ScopeHints)  # about the scope, for the status
+    findings: Mapping[str, Sequence[Finding]] = field(default_factory=dict)  # hints about sources and templates, by unit
     tenancy: Tenancy | None = None  # the tenancy from which the selection was made
-    rendered: Sequence[Unit] = ()
-    readers: Mapping[Source, set[SourceReader]] = field(default_factory=dict)
-    item_digests: Mapping[tuple[str, str], str] = field(default_factory=dict)  # `Inputs.item_digests`
+    rendered: Sequence[Unit] = ()  # the units of this plan
+    readers: Mapping[Source, set[SourceReader]] = field(default_factory=dict)  # of the sources that a rollout pins
+    item_digests: Mapping[tuple[str, str], str] = field(default_factory=dict)  # of `forEach`, by part and group path
     unresolved: frozenset[Key] = frozenset()  # the targets of several units that a problem of these units keeps
-    withheld: Mapping[Key, Decision] = field(default_factory=dict)  # `withheld_bindings`
+    withheld: Mapping[Key, Decision] = field(default_factory=dict)  # for the bindings of failed items; never executed
 
     @property
     def wanted(self) -> frozenset[Key]:
@@ -52,7 +52,7 @@ class Proposal:
         return frozenset(decision.key for decision in self.plan.decisions if decision.item.desired is not None)
 
 
-def budgeted(
+def with_delete_budget(
     proposal: Proposal, parent: Parent, records: Mapping[Key, Record], request: PlanRequest, has_left: Callable[[Record], bool]
 ) -> Proposal:
     """The proposal with the removals blocked that exceed the delete budget."""

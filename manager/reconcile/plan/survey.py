@@ -1,4 +1,10 @@
-"""Surveys all units before a parent with `spec.rollout` writes anything, and pins the inputs of its plans."""
+"""Surveys all units before a parent with `spec.rollout` writes anything, and pins the inputs of its plans.
+
+The survey finds out which units a change concerns, so that they can be divided into waves. It *pins* the parent and the shared
+sources by their digests: a later plan from other inputs would apply a change that no wave has tested.
+It also tells which failures may halt the rollout. The *ignore list* has the items, targets and groups that may not: they failed
+before the rollout began, or a team has edited the item since.
+"""
 
 from collections import defaultdict
 from collections.abc import Collection, Container, Iterable
@@ -14,6 +20,7 @@ from copyhold.manager.reconcile.plan.proposal import Proposal
 from copyhold.manager.reconcile.read.plan_context import UnitProblem
 from copyhold.manager.reconcile.read.sources import Reads, Source, SourceReader
 from copyhold.manager.render.documents import visible
+from copyhold.policy.plan.decision import Decision
 from copyhold.policy.plan.for_each.part_index import PartIndex
 from copyhold.policy.record_index import RecordIndex
 from copyhold.policy.render.groups import content_digest
@@ -46,24 +53,28 @@ class Survey(Findings):
 
     def __init__(self, intent: Intent, spec: Rollout, items: Items, previous: Survey | None = None) -> None:
         super().__init__(intent, spec)
-        self._ignored = items.ignore_list
-        self._earlier_items = previous._item_digests if previous else None  # of the same rollout and spec
-        self._item_digests: dict[tuple[str, str], str] = {}
-        self._counting_parts: set[str] = set()  # those whose failure can be blamed on the rollout
-        self._counting_index = PartIndex(())
-        self._selections = selection_digests(intent)
-        self._item_sources = ItemSources(items)
-        self._item_groups = {path: content_digest(group) for path, group in self._specs.items() if group.for_each}
-        self._is_complete = True
+        self._is_complete = True  # no plan has had a problem
         self._account = ""
-        self._pinned: dict[Source | None, str] = {}  # the digests of the inputs
+        self._ignored = items.ignore_list
+
+        # The items of `forEach`.
+        self._item_groups = {path: content_digest(group) for path, group in self._specs.items() if group.for_each}
+        self._selections = selection_digests(intent)  # of the fields that select the items
+        self._item_digests: dict[tuple[str, str], str] = {}  # by part and group path
+        self._earlier_items = previous._item_digests if previous else None  # from a survey of the same rollout and spec
+        self._counting_parts: set[str] = set()  # those whose failure can be blamed on the rollout
+        self._counting_index = PartIndex(())  # finds those parts for a record
+        self._item_sources = ItemSources(items)  # the sources that are read only for items
+
+        # The inputs.
+        self._pinned: dict[Source | None, str] = {}  # their digests
         self._readers: dict[Source, set[SourceReader]] = defaultdict(set)
         self.shared_sources: set[Source] = set()  # those that several units read
-        self.kept_reads: Reads = {}  # their content, while a newer version waits (`is_deferred`)
+        self.kept_reads: Reads = {}  # their content, while a newer version waits for the end of this rollout
 
     @property
     def items(self) -> Items:
-        """`Progress.items`."""
+        """What the status stores about the items: the ignore list, and the digests of their sources."""
         return self._item_sources.stored(self._ignored)
 
     async def pin_inputs(self, parent: Parent, proposal: Proposal, reads: Reads) -> bool:
@@ -78,8 +89,11 @@ class Survey(Findings):
                 found[source] = digest_of([visible(item, status=not source.ignores_status) for item in await reads[source]])
             except Problem as problem:
                 found[source] = problem.reason
-        if any(self._pinned.setdefault(source, digest) != digest for source, digest in found.items()):
-            return False
+
+        for name, digest in found.items():
+            pinned = self._pinned.setdefault(name, digest)
+            if pinned != digest:
+                return False
 
         if self._item_groups:
             for source, readers in proposal.readers.items():
@@ -87,6 +101,7 @@ class Survey(Findings):
         return not self._item_sources.have_changed
 
     def _note_item_readers(self, source: Source, readers: Iterable[SourceReader]) -> None:
+        """Record that items read this source, and count it as shared if those of several units do."""
         name = f"{source.resource.api_version} {source} {source.ignores_status}"
         for reader in readers:
             if self._item_sources.note(name, self._pinned[source], reader.unit, self._item_groups[reader.group.path]):
@@ -96,12 +111,15 @@ class Survey(Findings):
         """Pin the inputs of a plan, and record its changes."""
         await self.pin_inputs(parent, proposal, reads)
         self._item_digests |= proposal.item_digests
+
+        # Ignore the items that were edited: since the earlier survey, or else since their targets were applied.
         if self._earlier_items is not None:
             self._ignored = with_edited(self._ignored, self._earlier_items, proposal.item_digests)
         elif self._item_groups:
-            records = (each.item.record for each in proposal.plan.decisions if each.item.record)
+            records = (decision.item.record for decision in proposal.plan.decisions if decision.item.record)
             self._ignored = with_outdated(self._ignored, records, proposal.item_digests)
-        self.note(self.planned(proposal))
+
+        self.note(self.batch_of(proposal))
         self._account = proposal.plan.owner.account
         self._is_complete &= not proposal.problems
         for source, readers in proposal.readers.items():
@@ -113,6 +131,7 @@ class Survey(Findings):
             self._counting_parts = parts_that_count(records.values(), self._item_digests, is_running=is_running)
             self._counting_index = PartIndex(self._counting_parts)
 
+        # For each group, collect the names and digests of its shared sources. They are part of what identifies the change.
         sources: dict[str, set[tuple[str, str]]] = defaultdict(set)
         for source, readers in self._readers.items():
             if _has_several_units(readers):
@@ -137,7 +156,7 @@ class Survey(Findings):
         self._ignored = with_edited(self._ignored, self._item_digests, proposal.item_digests)
 
     def ignore_list_for(self, problems: Collection[UnitProblem], records: RecordIndex) -> frozenset[str]:
-        """`Items.ignore_list` for the failures between two rollouts."""
+        """The ignore list to store between two rollouts, so that the next one does not halt for what fails now."""
         in_waves = [problem for problem in problems if not self.is_immediate(problem.group.path)]
         broken = target_and_group_failures(in_waves, filter(is_broken, records.failed.values()))
         return ignore_list([*item_and_copy_failures(problems, records), *ignorable(broken, self.fleet.members.values())])
@@ -160,21 +179,23 @@ class Survey(Findings):
         """The digests of the shared sources, by name."""
         return dict(sorted((str(source), self._pinned[source]) for source in self.shared_sources))
 
-    def planned(self, proposal: Proposal) -> SurveyedBatch:
-        """The data of a proposal that a rollout needs."""
+    def batch_of(self, proposal: Proposal) -> SurveyedBatch:
+        """Extract what a rollout needs from a proposal: its plan, and the problems that can halt the rollout.
+
+        It leaves out the targets that an ignored failure has kept from being rendered.
+        """
         served = served_labels(self._intent, proposal.rendered, proposal.tenancy) if proposal.tenancy else {}
         plan = proposal.plan
         if self._ignored:
-            plan = plan.having(
-                decision
-                for decision in plan.decisions
-                if decision.item.known or not self._ignores(decision.source.part, decision.key)
-            )
+            plan = plan.having(decision for decision in plan.decisions if not self._has_ignored_failure(decision))
         if not proposal.problems:
             return SurveyedBatch(plan, served, [])
         recorded = {record.part for decision in plan.decisions if (record := decision.item.record)}
         problems = (problem for problem in proposal.problems if self.can_halt(problem, recorded))
         return SurveyedBatch(plan, served, [(problem.unit, problem.group.path) for problem in problems])
+
+    def _has_ignored_failure(self, decision: Decision) -> bool:
+        return not decision.item.known and self._ignores(decision.source.part, decision.key)
 
     def can_halt(self, problem: UnitProblem, recorded_parts: Container[str]) -> bool:
         """Whether a render problem can halt the rollout. An item that failed before, or never had a target, cannot."""
@@ -185,9 +206,13 @@ class Survey(Findings):
     def is_ignored(self, record: Record, leaving: Container[Key]) -> bool:
         """Whether the rollout ignores a failed or `leaving` target, because its item is the cause, and not the change."""
         is_leaving = record.key in leaving
-        if is_leaving and (is_withdrawn_by_item(record) or (record.ok and is_several(record.item))):
-            return True  # its item has withdrawn it, or it is shared by items and only waits for its removal
-        if is_single(record.item) and is_refused(record) and not self._has_target(record.part):
+        if is_leaving and is_withdrawn_by_item(record):
+            return True
+        is_working_and_shared = is_leaving and record.ok and is_several(record.item)
+        if is_working_and_shared:
+            return True  # several items had it, and it only waits for its removal
+        is_refused_for_item = is_single(record.item) and is_refused(record)
+        if is_refused_for_item and not self._has_target(record.part):
             return True  # its item has never worked
         if not is_leaving and not lacks_manifest(record):
             return False  # it has received the change, so its health always counts
@@ -204,6 +229,7 @@ class Survey(Findings):
         return any(part in self._counting_parts and not self._ignores(part) for part in self._counting_index.possible(record))
 
     def _has_target(self, part: str) -> bool:
+        """Whether any target of an item has been created."""
         return any(self._records[key].uid for key in self._records.of((part,)))
 
     def _ignores(self, *names: str | Key) -> bool:
@@ -229,6 +255,7 @@ def _group_in_unit(problem: UnitProblem) -> str:
 
 
 def _name_of_problem(problem: UnitProblem) -> str | Key:
+    """The name under which the ignore list has a problem: its only target, or else its item or unit."""
     return problem.only or problem.part
 
 

@@ -1,4 +1,9 @@
-"""Finds what the failed items want for their bindings, so that the access that they withdraw ends without an apply."""
+"""Finds what the failed items want for their bindings, so that the access that they withdraw ends without an apply.
+
+An item of `forEach` gets all of its targets or none. Suppose that an edit of an item removes Alice from its RoleBinding, and
+breaks another of its targets. The new RoleBinding is then *withheld*, but Alice must still lose her access. The decisions from
+here say whom each recorded binding may keep.
+"""
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
@@ -32,44 +37,66 @@ async def withheld_bindings(
     if not records:
         return []
 
-    own: dict[Key, list[Desired]] = {}
-    replacing: dict[str, set[str]] = {}  # by the digest of an item: the people of the bindings that it does not have
-    for target in (target for target in rendering.withheld if is_binding(target.key)):
-        if target.key in records and may_belong_to(target.item, records[target.key], inputs.intent):
-            own.setdefault(target.key, []).append(target)
-        elif not has_rendered(target.item, inputs.records.get(target.key) if inputs.records else None):
-            replacing.setdefault(digest_of_item(target.item), set()).update(names_in(target))
+    still_rendered, replacing = _sort_withheld(rendering, records, inputs)
 
+    # The other bindings count as dropped only if their items were rendered completely. An item that has only lost a target
+    # to another item was.
     ignoring_rivals = replace(rendering, failed_items=rendering.incomplete_items)
     known = {
         key: record
         for key, record in records.items()
-        if key in own or is_certainly_unwanted(ignoring_rivals, inputs.intent, inputs.tenancy, record)
+        if key in still_rendered or is_certainly_unwanted(ignoring_rivals, inputs.intent, inputs.tenancy, record)
     }
-    observed = await observe_records(plan_ctx, inputs.parent, inputs.actor, known, request)
-    decisions = (
-        _rendered(item, own[item.key]) if item.key in own else _dropped(item, known[item.key], replacing)
-        for item in observed
-        if item.known
-    )
-    return [unless_cordoned(decision, inputs.parent, inputs.tenancy) for decision in decisions]
+
+    decisions = []
+    for item in await observe_records(plan_ctx, inputs.parent, inputs.actor, known, request):
+        if not item.known:  # it could not be read
+            continue
+        if item.key in still_rendered:
+            decision = _decide_rendered(item, still_rendered[item.key])
+        else:
+            decision = _decide_dropped(item, known[item.key], replacing)
+        decisions.append(unless_cordoned(decision, inputs.parent, inputs.tenancy))
+    return decisions
 
 
-def _rendered(item: Item, renderings: Sequence[Desired]) -> Decision:
+def _sort_withheld(
+    rendering: Rendering, records: Mapping[Key, Record], inputs: Inputs
+) -> tuple[dict[Key, list[Desired]], dict[str, set[str]]]:
+    """Divide the withheld bindings into those that their item has in `records`, and those that are new to it.
+
+    Returns the renderings of the former by key, and the people of the latter by the digest of their item.
+    """
+    still_rendered: dict[Key, list[Desired]] = {}
+    replacing: dict[str, set[str]] = {}
+    for target in rendering.withheld:
+        if not is_binding(target.key):
+            continue
+        if target.key in records and may_belong_to(target.item, records[target.key], inputs.intent):
+            still_rendered.setdefault(target.key, []).append(target)
+        elif not has_rendered(target.item, inputs.records.get(target.key) if inputs.records else None):
+            replacing.setdefault(digest_of_item(target.item), set()).update(names_in(target))
+    return still_rendered, replacing
+
+
+def _decide_rendered(item: Item, renderings: Sequence[Desired]) -> Decision:
     """The decision for a binding that a failed item still renders.
 
     A `policy.condition` is not evaluated, and counts as false. Only the people whom the parent has applied can then be removed.
     """
     desired = renderings[0]
     named = _union(map(names_in, renderings))
-    return Decision(
-        replace(item, desired=desired, named=named, condition=not desired.policy.condition), Verb.APPLY, Reason.INVALID
-    )
+    item = replace(item, desired=desired, named=named, condition=not desired.policy.condition)
+    return Decision(item, Verb.APPLY, Reason.INVALID)
 
 
-def _dropped(item: Item, record: Record, replacing: Mapping[str, set[str]]) -> Decision:
-    """A person stays until the binding exists that replaces this one."""
-    named = _union(replacing.get(digest, ()) for digest in listed_digests(record.item) or replacing)
+def _decide_dropped(item: Item, record: Record, replacing: Mapping[str, set[str]]) -> Decision:
+    """The decision for a binding that its failed item no longer renders.
+
+    A person whom a new binding of that item names stays until the new binding exists.
+    """
+    digests = listed_digests(record.item) or replacing.keys()  # a record of very many items lists none, and stands for all
+    named = _union(replacing.get(digest, ()) for digest in digests)
     return with_change(Decision(replace(item, named=named), Verb.REMOVE, Reason.INVALID), PendingChange(waves=True))
 
 

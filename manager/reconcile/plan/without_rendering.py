@@ -11,7 +11,7 @@ from copyhold.apis.record import Record
 from copyhold.manager.kube.interfaces import Actor
 from copyhold.manager.reconcile.plan.decisions import decide_all, owner_of
 from copyhold.manager.reconcile.plan.observe import observe_records
-from copyhold.manager.reconcile.plan.proposal import Proposal, budgeted
+from copyhold.manager.reconcile.plan.proposal import Proposal, with_delete_budget
 from copyhold.manager.reconcile.read.plan_context import PlanContext, PlanRequest
 from copyhold.policy.account import Accounts, account
 from copyhold.policy.kube.contents import has_data
@@ -28,7 +28,7 @@ async def propose_nothing(plan_ctx: PlanContext, parent: Parent, records: Mappin
     identity = _last_account(parent, records, plan_ctx.accounts)
     items = await observe_records(plan_ctx, parent, Actor(identity or CALLER, parent.uid), records, request)
     owner = owner_of(parent, identity, plan_ctx.accounts)
-    if parent.deleting and parent.traits.has_groups:
+    if parent.deleting and parent.traits.has_groups:  # if its namespace is being deleted too, it must not wait for anything
         owner = replace(owner, blocks_namespace=terminating(plan_ctx.tenancy.namespaces.get(parent.namespace)))
     plan, _ = await decide_all(plan_ctx, parent, owner, items, request.now)
     return Proposal(plan, identity)
@@ -39,23 +39,29 @@ async def propose_outside(
 ) -> Proposal:
     """The plan for a blocked parent. It prunes the targets of namespaces and Tenants that have left the scope.
 
-    Data stays if another unit may render it. The plan also has the `others`, so that the delete budget has one verdict on both.
+    Data stays if another unit may render it. `others` are removals that the caller has decided. The plan includes them, so that
+    the delete budget has one verdict on all.
     """
     try:
         intent = parent.intent()
     except Invalid:  # the caller reports it; without a scope, no target is known to be outside
         return Proposal(Plan(owner_of(parent, None), ()))
+
+    # Find the targets that have left the scope. `kept` has those that a parent from an earlier release keeps.
     has_left = departures(intent, plan_ctx.tenancy, plan_ctx.reserved)
     kept = kept_departures(parent, intent, records, plan_ctx.tenancy, has_left)
-    left = [record for record in records.values() if intent.instance is None and has_left(record)]
+    left = []
+    if intent.instance is None:
+        left = [record for record in records.values() if has_left(record)]
     movable = {record.key for record in left if has_data(record) and may_change_unit(record, intent, plan_ctx.tenancy)}
     outside = frozenset(record.key for record in left).difference(kept, movable)
 
+    # Plan their removal, and add those of the `others` whose targets are still in the scope.
     proposal = await propose_nothing(plan_ctx, parent, records, replace(request, only=outside))
     departed = outside.union(kept, movable)
     inside = (removal for removal in others if removal.key not in departed)
     plan = proposal.plan.having((*proposal.plan.decisions, *inside))
-    return budgeted(replace(proposal, plan=plan, kept_records=kept), parent, records, request, has_left)
+    return with_delete_budget(replace(proposal, plan=plan, kept_records=kept), parent, records, request, has_left)
 
 
 def _last_account(parent: Parent, records: Mapping[Key, Record], accounts: Accounts) -> Identity | None:

@@ -11,9 +11,12 @@ from copyhold.policy.plan.ownership.precedence import is_restricted
 def actor_for(owner: Owner, decision: Decision | None = None) -> Actor | None:
     """The ServiceAccount to impersonate, or None if the controller uses its own permissions.
 
-    A write that inherits fields passes its `decision`, because a transfer lifts the restriction of a local parent.
+    A `restricted` actor is a local parent whose requests admission checks against the platform's protection. A write that
+    inherits fields passes its `decision`, because a transfer lifts that restriction.
     """
-    return None if owner.as_controller else _actor(owner.account, owner.parent, restricted=is_restricted(owner, decision))
+    if owner.as_controller:
+        return None
+    return _actor(owner.account, owner.parent, restricted=is_restricted(owner, decision))
 
 
 @lru_cache(maxsize=128)

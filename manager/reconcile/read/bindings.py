@@ -1,4 +1,4 @@
-"""Reads the subjects of the bindings that a parent has withdrawn."""
+"""Reads the live subjects of RoleBindings and ClusterRoleBindings, to find the access that a parent has withdrawn."""
 
 from collections.abc import Iterable
 from contextlib import suppress
@@ -22,9 +22,13 @@ async def read_subjects(reader: ClusterReader, owner: Owner, bindings: Iterable[
     decisions = {decision.key: decision for decision in bindings}
     subjects = {}
 
-    def note(found: Manifest | None) -> None:
-        if found is None or (decision := decisions.get(Ref.of(found).key)) is None:
+    def add_subjects(found: Manifest | None) -> None:
+        if found is None:
             return
+        decision = decisions.get(Ref.of(found).key)
+        if decision is None:
+            return
+        # With another UID, the binding has been replaced since the plan.
         known = decision.item.live or decision.item.record
         if known is not None and known.uid == found["metadata"]["uid"]:
             subjects[decision.key] = subjects_of(found, decision, owner)
@@ -34,14 +38,19 @@ async def read_subjects(reader: ClusterReader, owner: Owner, bindings: Iterable[
         for resource in set(map(resource_for, decisions.values())):
             with suppress(Forbidden):  # they are read by name then
                 async for item in listed(reader, resource, "", selector, actor_for(owner), metadata=False):
-                    note(item)
-    for found in await gathered(read_binding(reader, owner, decisions[key]) for key in decisions.keys() - subjects.keys()):
-        note(found)
+                    add_subjects(item)
+
+    unread = decisions.keys() - subjects.keys()
+    for found in await gathered(read_binding(reader, owner, decisions[key]) for key in unread):
+        add_subjects(found)
     return subjects
 
 
 async def read_binding(reader: ClusterReader, owner: Owner, decision: Decision) -> Manifest | None:
-    """A whole binding. Only a caller of the library may lack the permission, and need its ServiceAccount."""
+    """Read a whole binding with Copyhold's own permissions, and as the ServiceAccount if that is forbidden.
+
+    Only a caller of the library may lack the permission.
+    """
     read = partial(reader.get, resource_for(decision), decision.key.namespace, decision.key.name)
     try:
         return await read()

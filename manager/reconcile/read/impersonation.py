@@ -21,16 +21,24 @@ class Impersonation:
         self._valid_until = -inf
 
     async def is_allowed(self, account: Identity, now: float, *, fresh: bool) -> bool:
-        """With `fresh`, no earlier answer counts. Raises Unavailable."""
+        """Whether the controller may impersonate the ServiceAccount. With `fresh`, no earlier answer counts.
+
+        Raises Unavailable.
+        """
         if now >= self._valid_until:
-            self._allowed, self._reviews, self._valid_until = set(), Counter(), now + VALIDITY
+            self._allowed = set()
+            self._reviews = Counter()
+            self._valid_until = now + VALIDITY
+
         in_all_namespaces = Identity("", account.name)
-        if not fresh and not self._allowed.isdisjoint((account, in_all_namespaces)):
+        if not fresh and (account in self._allowed or in_all_namespaces in self._allowed):
             return True
+
         if not await may_impersonate(self._cluster, account):
             self._allowed -= {account, in_all_namespaces}
             return False
         self._allowed.add(account)
+
         # Tenants usually share a name, such as copyhold-runner. If a name comes again, one review may answer for all of them.
         self._reviews[account.name] += 1
         if self._reviews[account.name] == 2 and await may_impersonate(self._cluster, in_all_namespaces):

@@ -4,10 +4,13 @@ Each object is one string with the fields of `Live`, in which "t" means terminat
 
     <uid> <resourceVersion> <t or -><retention>[o] [=<controller UID>] [/<finalizer>...] <holding>...
 
-Each `Holding` starts with "c" for created or "a" for adopted, and the first letter of its protection. The other letters are
-`lists`, `keeps`, `protects` and `co_owned`:
+Each `Holding` is one word:
 
-    <manager><c or a><O, F or -><L or -><fields>:<data_keys>[K][P][C],<lineage>,<exception_record>
+    <manager><mark><protection><L or -><fields>:<data_keys>[K][P][C],<lineage>,<exception_record>
+
+The mark is "c" for created or "a" for adopted. The protection is its first letter, or "-". The letters L, K, P and C stand for
+the flags `lists`, `keeps`, `protects` and `co_owned`. For example, `7c--1f3a:2,,` says that manager 7 has created the object,
+that its fields have the digest 1f3a, and that it owns two keys of the data.
 
 Managers and finalizers are stored as numbers, because all targets of a parent have the same ones. `taken_from` and `writers`
 follow as JSON after a tab.
@@ -35,10 +38,10 @@ ENDINGS = 20_000
 """The number of deleted Jobs whose result is kept. The next reconcile of a Job's parent stores the result."""
 
 _NONE: Mapping[str, Any] = {}
-_MARKS = {"created": "c", "adopted": "a"}
-_WORDS = {short: word for word, short in _MARKS.items()}
-_PROTECTIONS = {protection.value[0]: protection.value for protection in Protection}
-_LETTERS = {word: letter for letter, word in _PROTECTIONS.items()}
+_LETTER_BY_MARK = {"created": "c", "adopted": "a"}
+_MARK_BY_LETTER = {short: word for word, short in _LETTER_BY_MARK.items()}
+_PROTECTION_BY_LETTER = {protection.value[0]: protection.value for protection in Protection}
+_LETTER_BY_PROTECTION = {word: letter for letter, word in _PROTECTION_BY_LETTER.items()}
 _RETENTIONS = {retention.value: retention for retention in Retention}
 
 
@@ -46,12 +49,12 @@ class TargetIndex:
     """The live metadata of managed objects. An absent entry proves nothing while its kind is not synced."""
 
     def __init__(self) -> None:
-        self._objects: dict[tuple[str, str], dict[str, dict[str, str]]] = {}
+        self._objects: dict[tuple[str, str], dict[str, dict[str, str]]] = {}  # by group and kind, namespace, and name
         self._synced: set[tuple[str, str]] = set()
         self._listed: dict[tuple[str, str], str] = {}  # the resourceVersion of the last list
         self._names: dict[int, str] = {}  # field managers and finalizers
-        self._numbers: dict[str, int] = {}
-        self._uses = Counter[str]()
+        self._numbers: dict[str, int] = {}  # the inverse of `_names`
+        self._uses = Counter[str]()  # how often the entries use each name
         self._next_number = 0
         self._endings: dict[str, Ending] = {}  # by UID, the oldest first
 
@@ -67,14 +70,15 @@ class TargetIndex:
     def _line(self, key: Key) -> str | None:
         return self._objects.get(key[:2], _NONE).get(key.namespace, _NONE).get(key.name)
 
-    def differing(self, records: Mapping[Key, Record], manager: str) -> Iterator[Key]:
+    def possibly_drifted(self, records: Mapping[Key, Record], manager: str) -> Iterator[Key]:
         """The applied targets that may have drifted, or whose last result was not a success. For speed, it unpacks no entry."""
         number = self._numbers.get(manager, -1)
-        mine = f"{number}c", f"{number}a"
+        mine = f"{number}c", f"{number}a"  # how the holding of this manager starts
         for key, record in records.items():
             # A missing entry reads as a terminating object without a UID.
             uid, _, flags, *rest = (self._line(key) or "  t").partition("\t")[0].split(" ")
             intact = uid == record.uid and flags[0] != "t" and record.reason == Reason.SUCCEEDED
+            # Cut <fields> out of that holding: it follows the start and two letters, and ends at the colon.
             fields = [part[len(mine[0]) + 2 :].rpartition(":")[0] for part in rest if part.startswith(mine)]
             if record.uid and not (intact and fields == [record.fields]):
                 yield key
@@ -153,13 +157,17 @@ class TargetIndex:
             self._synced.discard((group, kind))
 
     def _pack(self, live: Live) -> str:
-        parts = [live.uid, live.version, ("t" if live.terminating else "-") + live.retention + ("o" if live.orphaned else "")]
+        """Write an entry in the format that the module describes."""
+        state = ("t" if live.terminating else "-") + live.retention + ("o" if live.orphaned else "")
+        parts = [live.uid, live.version, state]
         if live.controller:
             parts.append(f"={live.controller}")
         if live.finalizers:
             parts += [f"/{self._use_name(name)}" for name in live.finalizers]
         for hold in live.holdings:
-            flags = f"{_MARKS.get(hold.mark, 'a')}{_LETTERS.get(hold.protection, '-')}{'L' if hold.lists else '-'}"
+            mark = _LETTER_BY_MARK.get(hold.mark, "a")
+            protection = _LETTER_BY_PROTECTION.get(hold.protection, "-")
+            flags = f"{mark}{protection}{'L' if hold.lists else '-'}"
             letters = f"{'K' if hold.keeps else ''}{'P' if hold.protects else ''}{'C' if hold.co_owned else ''}"
             details = f"{hold.data_keys}{letters},{hold.lineage},{hold.exception_record}"
             parts.append(f"{self._use_name(hold.manager)}{flags}{hold.fields}:{details}")
@@ -196,10 +204,13 @@ class TargetIndex:
         )
 
     def _holding(self, text: str) -> Holding:
+        """Parse a holding, which starts with its manager's number."""
         rest = text.lstrip(digits)
-        return _parse_holding(self._names[int(text[: -len(rest)])], rest)
+        number = int(text[: -len(rest)])
+        return _parse_holding(self._names[number], rest)
 
     def _use_name(self, name: str) -> int:
+        """Count one more use of a field manager or a finalizer, and return its number."""
         number = self._numbers.get(name)
         if number is None:
             number = self._numbers[name] = self._next_number
@@ -209,6 +220,7 @@ class TargetIndex:
         return number
 
     def _release_names(self, live: Live) -> None:
+        """Count one use less of each name in an entry, and forget the names that no entry uses."""
         for name in (*live.finalizers, *(hold.manager for hold in live.holdings)):
             self._uses[name] -= 1
             if not self._uses[name]:
@@ -223,9 +235,9 @@ def _parse_holding(manager: str, text: str) -> Holding:
     count = int(keys.rstrip("KPC"))
     return Holding(
         manager,
-        _WORDS[text[0]],
+        _MARK_BY_LETTER[text[0]],
         fields,
-        _PROTECTIONS.get(text[1], ""),
+        _PROTECTION_BY_LETTER.get(text[1], ""),
         text[2] == "L",
         count,
         keeps="K" in keys,

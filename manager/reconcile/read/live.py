@@ -35,11 +35,11 @@ class LiveReader:
     actor: Actor
     tenancy: Tenancy
     index: TargetIndex
-    exists: Callable[[str], bool]
+    exists: Callable[[str], bool]  # whether the parent with this UID exists
     created_by: CreatedBy
-    related: frozenset[str]  # the field manager prefixes (`Holding.manager_prefix`) of related parents (`Kind.sharing_group`)
+    related: frozenset[str]  # the `Holding.manager_prefix` of each kind of parent that may share objects with this one
     optimistic: bool = True
-    argument: str = ""  # `Parent.argument`
+    argument: str = ""  # names the parent in the `copyhold rbac` command that a remedy suggests
     _absent: dict[str, asyncio.Task[bool]] = field(default_factory=dict, init=False)  # for uncached namespaces
     _denials: Denials = field(default_factory=Denials, init=False)
 
@@ -49,33 +49,38 @@ class LiveReader:
 
     def cached(self, resource: Resource, key: Key, record: Record | None, *, fresh: bool = False) -> tuple[bool, Live | None]:
         """Whether the live state is known without a request, and that state."""
-        if not resource.plural:
+        if not resource.plural:  # such as the record of a faulty manifest, which was never applied
             return True, None
 
         # For a kind without a watch, the index contains only the last response, which may be outdated.
         is_indexed = not fresh and self.index.synced(key.group, key.kind) and self._knows_namespace(key)
         known = self.index.live(key) if is_indexed else None
         if known is not None:
-            # The index omits the origins, by which a parent recognises an object that it has not recorded.
+            # The index omits the origin annotations, by which a parent recognises an object that it has not recorded.
             is_recorded = record is not None and record.uid == known.uid
-            return is_recorded and any(hold.parent == self.actor.parent for hold in known.holdings), known
+            is_cached = is_recorded and any(hold.parent == self.actor.parent for hold in known.holdings)
+            return is_cached, known
 
         assumed_absent = not fresh and self.optimistic and record is None
         # A namespace is never assumed to be absent: it may just have been deleted, and a create would restore it.
-        return assumed_absent and (key.group, key.kind) != ("", "Namespace"), None
+        is_cached = assumed_absent and (key.group, key.kind) != ("", "Namespace")
+        return is_cached, None
 
     async def live(self, resource: Resource, key: Key, record: Record | None, *, fresh: bool = False) -> Live | None:
         """The metadata of the live target, or None if it is absent. Raises the problems of reading."""
         is_cached, known = self.cached(resource, key, record, fresh=fresh)
         if is_cached:
             return known
-        found = None if await self._namespace_is_deleted(key) else await self._metadata(resource, key)
+        if await self._namespace_is_deleted(key):
+            return None
+        found = await self._metadata(resource, key)
         return None if found is None else observe(found)
 
     async def body(self, resource: Resource, key: Key) -> Manifest | None:
         """The whole live target, read as the parent's ServiceAccount. A forbidden read raises; it never counts as absence."""
-        gone = await self._namespace_is_deleted(key)
-        return None if gone else await self.reader.get(resource, key.namespace, key.name, actor=self.actor)
+        if await self._namespace_is_deleted(key):
+            return None
+        return await self.reader.get(resource, key.namespace, key.name, actor=self.actor)
 
     async def _metadata(self, resource: Resource, key: Key) -> Manifest | None:
         try:
@@ -128,10 +133,14 @@ class LiveReader:
     async def creator(
         self, desired: Desired, holdings: tuple[Holding, ...], transfer_from: tuple[str, ...] = ()
     ) -> Holding | None:
-        """A related or a transferring parent that has created an object. Both its label and its record must confirm that."""
+        """Find the holding of the parent that has created an object. Both its label and its record must confirm that.
+
+        Only a parent of a `related` kind counts, or one that transfers the object to this parent (`transfer_from`).
+        """
         for hold in holdings:
-            labelled = (hold.manager_prefix in self.related or hold.manager in transfer_from) and hold.mark == "created"
-            if labelled and await self.created_by(hold.parent, desired.key):
+            may_share = hold.manager_prefix in self.related or hold.manager in transfer_from
+            is_candidate = may_share and hold.mark == "created"
+            if is_candidate and await self.created_by(hold.parent, desired.key):
                 return hold
         return None
 
@@ -170,12 +179,6 @@ def resource_of(source: Desired | Record) -> Resource:
     return _resource(ref.group, ref.version, ref.kind, source.resource, not source.cluster_scoped)
 
 
-def reading(problem: Problem, what: str) -> Problem:
-    """Prefix the message of a problem with the name of the object that was read."""
-    problem.message = f"{what}: {problem.message}"
-    return problem
-
-
 async def current_resource(reader: ClusterReader, resource: Resource) -> Resource:
     """A recorded resource, in another version if its own is no longer served. Raises Blocked if the kind was removed."""
     try:
@@ -191,7 +194,9 @@ async def read_parent(reader: ClusterReader, parent: Parent, *, metadata: bool =
     """The parent from the API server, by default only its metadata. None if it was deleted or replaced."""
     resource = await reader.resource(parent.kind.api_version, parent.kind.kind)
     found = await reader.get(resource, parent.namespace, parent.name, metadata=metadata)
-    return Parent(parent.kind, found) if found is not None and found["metadata"]["uid"] == parent.uid else None
+    if found is None or found["metadata"]["uid"] != parent.uid:
+        return None
+    return Parent(parent.kind, found)
 
 
 def resource_for(decision: Decision) -> Resource:

@@ -1,4 +1,8 @@
-"""The inputs of the planner: the cluster as the controller sees it, and the part of a parent to plan."""
+"""The inputs of the planner: the cluster as the controller sees it, and the part of a parent to plan.
+
+A *source* is an object that a group reads, and an *instance* is a parent that refers to a Template. An instance can *freeze* a
+unit: its targets stay as they were applied.
+"""
 
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence, Set
 from dataclasses import field
@@ -52,7 +56,7 @@ class InstanceSource(Protocol):
         """Whether the targets may be frozen after this rendering."""
 
     def with_texts(self, group: Group) -> Group:
-        """The group with the manifests and the Go template of its Template, for `Mentions`."""
+        """The group with the manifests and the Go template of its Template, so that they can be searched for names."""
 
 
 class Refresh(Protocol):
@@ -74,21 +78,21 @@ class PlanContext:
     index: TargetIndex
     exists: Callable[[str], bool]  # whether the parent with this UID exists
     created_by: CreatedBy
-    optimistic: bool = True  # see `LiveReader`
+    optimistic: bool = True  # a target without a record or an index entry counts as absent, without a request
     note: Callable[[str], None] = lambda _text: None  # reports that an optional source is missing
     instances: InstanceSource | None = None
     parent_of: Callable[[str], Parent | None] = lambda _uid: None  # the newest known version of a parent
     limit: Callable[[Plan], Plan] = lambda plan: plan  # skips the new targets that exceed the limit of the parent's Tenant
     reaching: Callable[[set[str]], Iterable[Parent]] = lambda _namespaces: ()  # the parents with possible targets there
-    permits_in: Callable[[str], Iterable[Parent]] = lambda _namespace: ()
+    permits_in: Callable[[str], Iterable[Parent]] = lambda _namespace: ()  # the ResourcePermits of a namespace
     records_of: Callable[[Parent], Awaitable[Mapping[Key, Record]]] | None = None  # the inventory of another parent
-    check_create: Callable[..., Awaitable[None]] | None = None  # `Cluster.check_create`, if there is a server
+    check_create: Callable[..., Awaitable[None]] | None = None  # a dry run of a create; None without a server
     refresh: Refresh | None = None  # None if `tenancy` is not from a cache
     await_tenancy: Callable[[], Awaitable[None]] | None = None  # waits until that cache is current, or raises a Problem
-    budget: SourceBudget = field(default_factory=SourceBudget)
+    budget: SourceBudget = field(default_factory=SourceBudget)  # limits the size of the lists that are read
     keeps_roles: Callable[[Parent], bool] = lambda _parent: False  # it has the binding of a prune role
     deleted_roles: Callable[[Parent], Sequence[Key]] = lambda _parent: ()  # the prune roles that stay for its targets
-    memory: PlanMemory | None = None  # for the parents that tenants write
+    memory: PlanMemory | None = None  # limits the memory of the concurrent plans of local parents
     rbac_options: str = ""  # the options of a command that name its files and its cluster
 
     @property
@@ -120,7 +124,7 @@ class UnitProblem:
 
     unit: str
     problem: Problem
-    source: str = ""
+    source: str = ""  # the field path in the spec
     ref: Ref | None = None  # the manifest that has the problem
     group: GroupRef = NO_GROUP
     item: str = ""  # of `forEach`
@@ -133,11 +137,12 @@ class UnitProblem:
 
     @property
     def part(self) -> str:
-        """What must be planned again."""
+        """The name of the unit, or of the item in it, that must be planned again."""
         return parts.part(self.unit, self.item)
 
 
 def frozen_units(plan_ctx: PlanContext, parent: Parent, intent: Intent) -> frozenset[str]:
     """The units whose targets are left unchanged."""
-    source = plan_ctx.instances if intent.instance is not None else None
-    return source.frozen(parent, intent, plan_ctx.tenancy.namespaces) if source is not None else frozenset()
+    if intent.instance is None or plan_ctx.instances is None:
+        return frozenset()
+    return plan_ctx.instances.frozen(parent, intent, plan_ctx.tenancy.namespaces)

@@ -34,7 +34,7 @@ class MappedObject:
 
 @value_class
 class GeneratedValues:
-    """The findings about the targets that have generated values.
+    """The findings about the targets that have generated values, such as a random password from a chart.
 
     The plan must use the `observed` state. A newer one could be that of a restore, whose values the apply would overwrite.
     """
@@ -64,4 +64,6 @@ class RenderedInstance:
     def waiting(self) -> Problem | None:
         """The problem of an edit that waits. The documents are complete, so they are applied, and the rest is pruned."""
         problem = self.generated.waiting if self.generated else None
-        return problem and problem.reworded(withhold(problem.message, self.withheld))
+        if problem is None:
+            return None
+        return problem.reworded(withhold(problem.message, self.withheld))

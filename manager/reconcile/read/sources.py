@@ -1,4 +1,10 @@
-"""Reads the objects that templates and copies need, as the parent's ServiceAccount and once for each reconcile."""
+"""Reads the objects that templates and copies need, as the parent's ServiceAccount and once for each reconcile.
+
+A group has *queries*, such as "the Secrets with this label". For one unit, a query resolves to a `Source`: a get or a list. The
+result is *screened*, which leaves out the objects that descend from the same query, so that a parent does not feed on its own
+output. `Inputs` also collects the sources to watch, and the *findings*: hints for the status, such as an empty result.
+Throughout, `place` is the field path of a query, such as `spec.resources[0].forEach`.
+"""
 
 import asyncio
 import re
@@ -62,6 +68,7 @@ _IF_OPTIONAL = {
     Purpose.COPY: "which prunes its copies",
     Purpose.ITEMS: "which prunes its targets",
 }
+"""What `optional: true` entails, for the remedy of a missing source."""
 
 Reads = dict[Source, "asyncio.Task[list[Manifest]]"]
 """The sources that have been read, or are being read."""
@@ -77,33 +84,40 @@ class Inputs:
     intent: Intent
     tenancy: Tenancy
     actor: Actor
-    note: Callable[[str], None] = lambda _text: None
-    rbac_options: str = ""  # `PlanContext.rbac_options`
-    sources: dict[Source, set[str]] = field(default_factory=dict)
-    unserved: bool = False  # a queried kind is not served yet, so it cannot be watched
-    findings: dict[str, list[Finding]] = field(default_factory=dict)  # by unit
-    _visible: dict[int, tuple[list[Manifest], list[Manifest]]] = field(default_factory=dict)
-    _denials: Denials = field(default_factory=Denials)
-    _reads: Reads = field(default_factory=dict)
-    _local: Reads = field(default_factory=dict)  # of single units
-    _local_step: Step | None = None
-    _shared_step: Step | None = None
-    _uses: dict[tuple[Source, SourceUse], list[Key]] = field(default_factory=dict)
+    note: Callable[[str], None] = lambda _text: None  # reports that an optional source is missing
+    rbac_options: str = ""  # the options for the `copyhold rbac` command that a remedy suggests
     common: Reads | None = None  # the sources of all units, if several batches share them
-    readers: dict[Source, set[SourceReader]] = field(default_factory=dict)  # of the `common` sources
     records: RecordIndex | None = None  # the inventory, if the rendering is for the parent's own plan
-    bases: Bases = field(default_factory=Bases)
     all_groups: Sequence[Group] = ()  # if `intent` has only some of them
     only_items: dict[str, set[Key]] = field(default_factory=dict)  # for the units of which only some parts are planned
+
+    # What the reads have found out.
+    sources: dict[Source, set[str]] = field(default_factory=dict)
+    readers: dict[Source, set[SourceReader]] = field(default_factory=dict)  # of the `common` sources
+    unserved: bool = False  # a queried kind is not served yet, so it cannot be watched
+    findings: dict[str, list[Finding]] = field(default_factory=dict)  # by unit
+    bases: Bases = field(default_factory=Bases)
     item_digests: dict[tuple[str, str], str] = field(default_factory=dict)  # of the units' own items, by part and group path
+    _uses: dict[tuple[Source, SourceUse], list[Key]] = field(default_factory=dict)
+
+    # Caches.
+    _reads: Reads = field(default_factory=dict)  # the sources of all units that are not in `common`
+    _local: Reads = field(default_factory=dict)  # the sources of single units, until the end of the step
+    _visible: dict[int, tuple[list[Manifest], list[Manifest]]] = field(default_factory=dict)  # by the id of a list
     _screened: dict[tuple[Source, str], Screened] = field(default_factory=dict)  # by the field path of the query
-    _distinctions: dict[str, str] = field(default_factory=dict)
+    _distinctions: dict[str, str] = field(default_factory=dict)  # what tells a query from an equal one in another group
+    _denials: Denials = field(default_factory=Denials)
+
+    # The sizes of the lists that the current step has read.
+    _local_step: Step | None = None
+    _shared_step: Step | None = None
 
     @contextmanager
     def step(self, budget: SourceBudget) -> Iterator[Step]:
-        """Count the lists that this block reads. Yields the count for those of single units, which are discarded at its end.
+        """Read the sources of some units in this block, and count the size of the lists against the budget.
 
-        The sources of all units count separately, so that one large namespace cannot make them fail.
+        Yields the count for the lists of single units, which are discarded at the end of the block. The sources of all units
+        count separately, so that one large namespace cannot make them fail.
         """
         with budget.step() as local, budget.step() as self._shared_step:
             self._local_step = local
@@ -113,6 +127,7 @@ class Inputs:
                 self._local.clear()
                 self._visible.clear()
                 self._screened.clear()
+        # The sources of all units stay, so they count towards the memory of the plan.
         if not self._shared_step.is_exceeded:
             keep(self._shared_step.size)
         check_kept()
@@ -130,17 +145,24 @@ class Inputs:
         source = await self._source(unit, query, place, purpose)
         namespace = source.namespace
 
-        # Queries in each unit's own namespace share one cluster-wide watch.
-        is_in_own_namespace = not query.namespace and namespace == unit.namespace and bool(unit.namespace)
-        is_in_own_namespace = is_in_own_namespace or (source.has_items and subject.owns_items_in(namespace))
+        # 1. Choose what to watch. Queries in each unit's own namespace share one cluster-wide watch.
+        is_in_unit_namespace = bool(namespace) and namespace == unit.namespace  # also if a template has named it
+        defaults_to_unit = is_in_unit_namespace and not query.namespace
+        is_in_own_namespace = defaults_to_unit or (source.has_items and subject.owns_items_in(namespace))
         watched = replace(source, namespace="") if is_in_own_namespace else source
+
+        # 2. Read. A rollout pins the sources that units share, except for a group that skips the waves.
         unpinned = self.intent.rollout is not None and subject.group.policy.rollout is Pace.IMMEDIATE
-        if self.common is not None and not is_in_own_namespace and not unpinned:  # a rollout pins these
+        can_be_pinned = not is_in_own_namespace and not unpinned
+        if self.common is not None and can_be_pinned:
             self.readers.setdefault(source, set()).add(SourceReader(unit.key, subject.ref, bool(subject.item)))
-        is_own_list = not (copied or query.name) and bool(namespace) and namespace == unit.namespace  # it may be templated
+        is_list_for_templates = not (copied or query.name)
+        is_own_list = is_list_for_templates and is_in_unit_namespace
         local = is_own_list and self.intent.rollout is None
         with _with_field_path(place):
             items = await self.read(source, unit.key if is_in_own_namespace else "", watched, unpinned=unpinned, local=local)
+
+        # 3. Leave out the query's own output.
         if (source, place) not in self._screened:
             # All units share the source of a copy, also the one that contains it.
             identifying_source = source if copied else watched
@@ -148,14 +170,16 @@ class Inputs:
         screened = self._screened[source, place]
         self.bases.note(subject, purpose, namespace, screened.items)
 
+        # 4. Report a cycle, a missing object or an empty result.
         if screened.looped:
             self._report_cycle(subject, query, cycle_finding(place, screened.looped[0]))
         elif query.name and not screened.items:
             self._report_missing(query, namespace, place, purpose)
         is_shared = copied or (bool(namespace) and not is_in_own_namespace)
         self._note_use(source, SourceUse(place, is_shared, "" if copied else screened.query), screened)
-        has_own_output = bool(items) and not (copied or query.name)
-        if not screened.items and not screened.looped and not has_own_output:
+        is_empty = not screened.items and not screened.looped
+        has_own_output = bool(items) and is_list_for_templates
+        if is_empty and not has_own_output:
             self.add_finding(unit, query_finding(place, query, namespace, found=False, copied=copied), subject.item)
         return screened
 
@@ -175,6 +199,7 @@ class Inputs:
         return screened
 
     async def _source(self, unit: Unit, query: Query, place: str, purpose: Purpose) -> Source:
+        """Resolve the kind and the namespace of a query for a unit. Raises a Problem if the query is not allowed."""
         with _with_field_path(place):
             resource = await self.reader.resource(query.api_version, query.kind)
         if purpose is Purpose.COPY and not resource.namespaced:
@@ -183,7 +208,8 @@ class Inputs:
         default = self.parent.namespace if purpose is Purpose.COPY else unit.namespace
         namespace = self._namespace(unit, query, default, place) if resource.namespaced else ""
         selector = str(query.selector) if query.selector else ""
-        return Source(resource, namespace, query.name, selector, not query.status, purpose is Purpose.ITEMS and not query.name)
+        has_items = purpose is Purpose.ITEMS and not query.name
+        return Source(resource, namespace, query.name, selector, ignores_status=not query.status, has_items=has_items)
 
     def _note_use(self, source: Source, use: SourceUse, found: Screened) -> None:
         if (source, use) not in self._uses:
@@ -194,19 +220,20 @@ class Inputs:
     def _screen(
         self, items: list[Manifest], group: Group, query: Query, watched: Source, place: str, purpose: Purpose
     ) -> Screened:
+        """Compute the ID of a query, and leave out the objects whose lineage annotation names it as an ancestor."""
         if purpose is Purpose.ITEMS:
             # No edit of the query changes this ID. Otherwise the group's own targets would count as items for a moment.
             return screen(items, query_id(self.parent.uid, watched.resource.group, query.kind), reads_own=False)
 
         if place not in self._distinctions:
             self._distinctions[place] = distinction(self.all_groups or self.intent.groups, group, query)
-        # The index identifies a context, so an edit of its selector keeps the ID.
+        # A list of the context is identified by its name, `query.index`, so an edit of its selector keeps the ID.
         identifying_source = watched if purpose is Purpose.COPY else replace(watched, selector="")
         own = query_id(self.parent.uid, watched.resource.group, str(identifying_source), query.index, self._distinctions[place])
         return screen(items, own, reads_own=purpose is Purpose.CONTEXT and reads_own_output(group, query), keys=query.keys)
 
     def _report_cycle(self, subject: Subject, query: Query, finding: Finding) -> None:
-        """Raise Blocked for a required source."""
+        """Report that a source descends from the query's own output. Raises Blocked if it is required."""
         if query.name and not query.optional:
             raise Blocked(Reason.SOURCE_MISSING, f"{finding.place}: {finding.hint}")
         self.add_finding(subject.unit, finding, subject.item)
@@ -230,9 +257,14 @@ class Inputs:
         self.note(f"{message} and is optional: skipped")
 
     def uses(self) -> dict[Key, SourceUse]:
-        """The objects that were read, and those that the spec names for other units."""
-        uses = sorted(self._uses.items(), key=lambda entry: (entry[0][1].shared, entry[0][1].place))
-        found = {key: use for (_, use), keys in uses for key in keys}
+        """How the parent uses each source object: those that were read, and those that the spec names for other units."""
+        # If an object has several uses, the last one counts, so the shared ones come last.
+        found = {}
+        uses = [(use, keys) for (_, use), keys in self._uses.items()]
+        for use, keys in sorted(uses, key=lambda entry: (entry[0].shared, entry[0].place)):
+            for key in keys:
+                found[key] = use
+
         for index, group in enumerate(self.intent.groups):
             for place, query in group.queries.items():
                 key = Key(split_api_version(query.api_version)[0], query.kind, query.namespace, query.name)
@@ -276,6 +308,7 @@ class Inputs:
         return await self._read_once(self._local if local else shared, source)
 
     async def _read_once(self, reads: Reads, source: Source) -> list[Manifest]:
+        """Read a source unless `reads` has it. Concurrent callers wait for the same request."""
         if source not in reads:
             step = self._local_step if reads is self._local else self._shared_step
             reads[source] = asyncio.ensure_future(self._fetch(source, step))
@@ -287,7 +320,7 @@ class Inputs:
             raise await self._denials.explain(self.reader, problem, argument) from None
 
     async def _fetch(self, source: Source, step: Step | None) -> list[Manifest]:
-        READING.set(step)
+        READING.set(step)  # the client counts the size of its responses there
         if source.name:
             found = await self.reader.get(source.resource, source.namespace, source.name, actor=self.actor)
             return [] if found is None else [found]
@@ -312,4 +345,7 @@ def _with_field_path(place: str) -> Iterator[None]:
 
 
 def _name_selector(name: str) -> str:
-    return name and "metadata.name=" + re.sub(r"[\\,=]", r"\\\g<0>", name)
+    """The field selector for one name, with its special characters escaped, or "" for all objects."""
+    if not name:
+        return ""
+    return "metadata.name=" + re.sub(r"[\\,=]", r"\\\g<0>", name)

@@ -1,4 +1,7 @@
-"""What one rendering of a group is for, and why it reads a source."""
+"""What one rendering of a group is for, and why it reads a source.
+
+A *group* is one entry of `spec.resources`. It is rendered once for each unit, or with `forEach` once for each item in each unit.
+"""
 
 from enum import Enum, auto
 from typing import NamedTuple
@@ -16,7 +19,10 @@ class Subject(NamedTuple):
     item: str = ""
 
     def owns_items_in(self, namespace: str) -> bool:
-        """Whether `forEach` reads this namespace because it belongs to the unit."""
+        """Whether the items that `forEach` has found in this namespace belong to the unit.
+
+        They do if the query names no namespace: it then reads the unit's own namespace, or those of its Tenant.
+        """
         query = self.group.for_each
         return bool(namespace) and query is not None and not query.namespace
 
@@ -24,6 +30,6 @@ class Subject(NamedTuple):
 class Purpose(Enum):
     """The field of a group that has a query."""
 
-    CONTEXT = auto()
-    COPY = auto()
-    ITEMS = auto()
+    CONTEXT = auto()  # `context.resources`: lists for the templates
+    COPY = auto()  # `namespacedItems`: objects to copy
+    ITEMS = auto()  # `forEach`

@@ -1,4 +1,9 @@
-"""Computes the desired targets: reads the sources, renders each group for each unit, and assigns namespaces."""
+"""Computes the desired targets: reads the sources, renders each group for each unit, and assigns namespaces.
+
+A group (an entry of `spec.resources`) renders *documents*. Each becomes a `Desired` when its kind is looked up and its namespace
+is assigned. A failure does not stop the others. It is recorded for its unit or its item, so that their targets are not pruned.
+An item of `forEach` gets all of its targets or none: if one fails, the others are *withheld*.
+"""
 
 import asyncio
 from collections.abc import Iterable, Mapping, Sequence
@@ -61,7 +66,7 @@ class Rendering:
     # The failed parts, each with its document if only the kind is unknown.
     faults: list[tuple[str, Ref | None]] = field(default_factory=list)
     withheld: list[Desired] = field(default_factory=list)  # the renderings of the failed items
-    # `failed_items` without those that have only lost a target to a rival.
+    # `failed_items` without those whose only fault is that another item has one of their targets.
     incomplete_items: FailedItems = field(default_factory=FailedItems)
 
     def fail(self, unit: str, problem: Problem, source: str = "", ref: Ref | None = None, group: GroupRef = NO_GROUP) -> None:
@@ -70,7 +75,10 @@ class Rendering:
         self.unknown.add(unit)
 
     def fail_item(self, unit: str, item: str, ref: GroupRef, problem: Problem, unserved: Ref | None = None) -> None:
-        """Record the problem of one item. The other targets of its unit are still known. `unserved` is of an unknown kind."""
+        """Record the problem of one item. The other targets of its unit are still known.
+
+        `unserved` is the item's document, if its only fault is that the cluster does not serve its kind.
+        """
         self.problems.append(UnitProblem(unit, problem, ref.path, group=ref, item=item))
         self.faults.append((part(unit, item), unserved))
         self.failed_items.add(unit, item)
@@ -96,18 +104,16 @@ async def render(
 ) -> Rendering:
     """Render all groups for these units. Of the units in `inputs.only_items`, only those items are rendered."""
     result = Rendering()
+
+    # 1. Render the documents of each group for each unit that it serves.
     groups = list(zip(intent.groups, group_refs(intent), strict=True))
-    subjects = [
-        Subject(unit, group, ref)
-        for unit in units
-        for group, ref in groups
-        if serves(group, unit, plan_ctx.tenancy) and (group.for_each or unit.key not in inputs.only_items)
-    ]
+    subjects = _subjects(units, groups, inputs, plan_ctx.tenancy)
     answers = await _render_in_steps(plan_ctx, inputs, intent, subjects, now)
     for subject in subjects:
-        if subject.group.for_each:  # its last item may have been deleted
+        if subject.group.for_each:  # note its basis even without an answer: its last item may have been deleted
             inputs.bases.with_basis(subject)
 
+    # 2. Record the failures, and give each document its `Place`. `independent` has those that ignore their group's context.
     independent = {ref.path: frozenset[str]() if group.for_each else independent_targets(group) for group, ref in groups}
     documents: list[tuple[Document, Place]] = []
     async for origin, answer in paced(answers):
@@ -115,40 +121,57 @@ async def render(
         if not isinstance(answer, Problem):
             documents += _with_places(inputs, owner, origin, answer, independent[origin.subject.ref.path])
 
+    # 3. Turn the documents into targets, and withhold those of the failed items.
     by_path = {ref.path: group for group, ref in groups}
     result.unmerged = targets = await _to_targets(plan_ctx, documents, result, records, by_path)
     if any(group.for_each for group in intent.groups):
-        targets = _with_whole_items(result, intent, await _contested_records(plan_ctx, inputs, targets, records), by_path)
+        current_records = await _records_of_targets(plan_ctx, inputs, targets, records)
+        targets = _withhold_failed_items(result, intent, current_records, by_path)
 
+    # 4. Merge the renderings of the same target. If they clash, each of their units fails.
     result.desired, clashes = distinct(targets)
     _mark_sources(result, inputs, intent)
     if not clashes:
         return result
 
-    for target in (target for target in targets if target.key in clashes):
-        result.fail(target.unit, clashes[target.key], target.sources[0], target.ref, target.groups[0])
-        _record_fault(result, target.ref, target.unit, target.tenant, clashes[target.key], records)
+    for target in targets:
+        if target.key in clashes:
+            result.fail(target.unit, clashes[target.key], target.sources[0], target.ref, target.groups[0])
+            _record_fault(result, target.ref, target.unit, target.tenant, clashes[target.key], records)
     return result
 
 
-def _with_whole_items(
+def _subjects(units: Sequence[Unit], groups: Sequence[tuple[Group, GroupRef]], inputs: Inputs, tenancy: Tenancy) -> list[Subject]:
+    """The groups to render for each unit. If only some items of a unit are planned, only the groups with `forEach` count."""
+    subjects = []
+    for unit in units:
+        is_whole_unit = unit.key not in inputs.only_items
+        for group, ref in groups:
+            if serves(group, unit, tenancy) and (group.for_each or is_whole_unit):
+                subjects.append(Subject(unit, group, ref))
+    return subjects
+
+
+def _withhold_failed_items(
     result: Rendering, intent: Intent, records: Mapping[Key, Record], groups: Mapping[str, Group]
 ) -> list[Desired]:
     """Withhold the renderings of the failed items, and return the others."""
-    unread = {each.unit for each in result.problems if not each.item and each.only is None and groups[each.group.path].for_each}
+    # If a whole group with `forEach` has failed in a unit, the recorded targets of all items there count as failed.
+    of_whole_groups = (failure for failure in result.problems if not failure.item and failure.only is None)
+    unread = {failure.unit for failure in of_whole_groups if groups[failure.group.path].for_each}
     result.failed_items.targets.update(key for key, record in records.items() if record.item and record.unit in unread)
 
-    settlement = whole_items(result.unmerged, records, result.failed_items, intent, result.faults)
+    outcome = whole_items(result.unmerged, records, result.failed_items, intent, result.faults)
     result.incomplete_items = result.failed_items
-    result.failed_items = settlement.failed
-    result.unmerged = settlement.working
-    result.withheld = settlement.withheld
-    for target, problem in settlement.refused:
+    result.failed_items = outcome.failed
+    result.unmerged = outcome.working
+    result.withheld = outcome.withheld
+    for target, problem in outcome.refused:
         result.problems.append(UnitProblem(target.unit, problem, target.groups[0].path, group=target.groups[0], item=target.item))
-    return settlement.accepted
+    return outcome.accepted
 
 
-async def _contested_records(
+async def _records_of_targets(
     plan_ctx: PlanContext, inputs: Inputs, targets: Sequence[Desired], records: Mapping[Key, Record]
 ) -> dict[Key, Record]:
     """The records of the rendered targets.
@@ -157,16 +180,17 @@ async def _contested_records(
     """
     found = {target.key: records[target.key] for target in targets if target.key in records}
 
-    async def check(record: Record) -> None:
+    async def clear_uid_if_deleted(record: Record) -> None:
         with suppress(Problem):  # the data counts as existing, and the next reconcile reads it again
             if await read_metadata(plan_ctx.reader, resource_of(record), record.key, inputs.actor) is None:
                 found[record.key] = replace(record, uid="")
 
-    await gathered(map(check, data_left_behind(targets, found)))
+    await gathered(map(clear_uid_if_deleted, data_left_behind(targets, found)))
     return found
 
 
 def _record_answer(result: Rendering, inputs: Inputs, origin: Origin, answer: Answer) -> None:
+    """Record the problems and the findings of one rendering. Its documents are handled by the caller."""
     unit, _, ref, item = origin.subject
     for key, problem in origin.undecided:
         result.problems.append(UnitProblem(unit.key, problem, ref.path, group=ref, item=item, only=key))
@@ -186,20 +210,23 @@ def _record_answer(result: Rendering, inputs: Inputs, origin: Origin, answer: An
 def _with_places(
     inputs: Inputs, owner: Owner, origin: Origin, answer: RenderedInstance | list[Document], independent: frozenset[str]
 ) -> Iterable[tuple[Document, Place]]:
+    """Pair each document with its `Place`: all that is needed besides the manifest to make a target of it."""
     unit, group, _, item = origin.subject
     intent = inputs.intent
     in_controller = inputs.parent.traits.in_controller
     reads_secrets = group.reads_secrets
     ref = inputs.bases.with_basis(origin.subject)
     item_digest = inputs.item_digests.get((part(unit.key, item), ref.path), "")
-    for document in answer.documents if isinstance(answer, RenderedInstance) else answer:
+    documents = answer.documents if isinstance(answer, RenderedInstance) else answer
+    separator = "." if group.instance is None else " "
+    for document in documents:
         where = Place(
             unit,
             intent.scope.kind,
             inputs.parent.kind.namespaced,
             owner.account,
             group.policy,
-            f"{ref.path}{'.' if group.instance is None else ' '}{document.source}",
+            f"{ref.path}{separator}{document.source}",
             until=intent.gate.until if intent.gate else "",
             is_permit_or_instance=bool(group.rendered) or group.instance is not None,
             elsewhere=bool(item) or (group.instance is not None and group.instance.elsewhere),
@@ -219,7 +246,10 @@ def _with_places(
 
 
 def _lineage(document: Document, origin: Origin) -> Lineage:
-    """A copy does not descend from the context, but it does descend from its item."""
+    """The sources from which a document descends: for a template, its context and its item.
+
+    A copy has its own lineage. It does not descend from the context, but it does descend from its item.
+    """
     if document.lineage is None:
         return origin.lineage
     return document.lineage.joined(origin.lineage) if origin.subject.item else document.lineage
@@ -259,7 +289,10 @@ def _record_instance(result: Rendering, unit: Unit, instance: RenderedInstance, 
 async def _render_in_steps(
     plan_ctx: PlanContext, inputs: Inputs, intent: Intent, subjects: Sequence[Subject], now: datetime
 ) -> list[tuple[Origin, Answer]]:
-    """Like `_render_subjects`. If each unit lists its own namespace, only a few of these lists are in memory at a time."""
+    """Render the subjects. If each unit lists its own namespace, only a few of these lists are in memory at a time.
+
+    The first step has one unit, and the size of its lists determines how many units the next step takes.
+    """
     if intent.instance is not None:  # its units are rendered together
         return await _render_subjects(plan_ctx, inputs, intent, subjects, now)
     if not lists_own_namespace(intent):
@@ -269,10 +302,12 @@ async def _render_in_steps(
     waiting = [list(own) for _, own in groupby(subjects, key=lambda subject: subject.unit.key)]
     answers = []
     count = 1
-    while units := waiting[:count]:
+    while waiting:
+        units = waiting[:count]
         with inputs.step(plan_ctx.budget) as step:
             rendered = await _render_subjects(plan_ctx, inputs, intent, list(chain.from_iterable(units)), now)
-        if len(units) == 1 or not step.is_exceeded:  # otherwise each of them may fit alone
+        # If several units exceed the budget together, they are tried again: each of them may fit alone.
+        if len(units) == 1 or not step.is_exceeded:
             answers += rendered
             del waiting[:count]
         count = 1 if step.is_exceeded else units_per_step(len(units), step.size)
@@ -284,16 +319,23 @@ async def _render_subjects(
 ) -> list[tuple[Origin, Answer]]:
     """The documents or the problem for each subject, or for each of its items."""
     answers: list[tuple[Origin, Answer]] = []
-    if instances := [subject for subject in subjects if subject.group.instance is not None]:
+
+    # Instances of a Template.
+    instances = [subject for subject in subjects if subject.group.instance is not None]
+    if instances:
         if plan_ctx.instances is None:
             raise Invalid(Reason.INVALID, f"{inputs.parent}: Templates cannot be rendered: the PlanContext has no `instances`")
         rendered_instances = await plan_ctx.instances.render(
-            plan_ctx, inputs, intent, [(each.unit, each.group) for each in instances], now
+            plan_ctx, inputs, intent, [(subject.unit, subject.group) for subject in instances], now
         )
         answers += zip(map(Origin, instances), rendered_instances, strict=True)
+
+    # Groups whose manifests were rendered earlier.
     answers += [(Origin(subject), _prerendered_documents(subject.group)) for subject in subjects if subject.group.rendered]
 
-    jobs = await Jobs(inputs).prepare([each for each in subjects if not each.group.rendered and each.group.instance is None])
+    # All other groups. A subject whose sources could not be read has a Problem in place of its job.
+    others = [subject for subject in subjects if not subject.group.rendered and subject.group.instance is None]
+    jobs = await Jobs(inputs).prepare(others)
     rendered = iter(await plan_ctx.renderer.render([job for _, job in jobs if isinstance(job, Job)], now))
     answers += [(origin, next(rendered) if isinstance(job, Job) else job) for origin, job in jobs]
     return answers
@@ -311,6 +353,7 @@ async def _to_targets(
     records: Mapping[Key, Record],
     groups: Mapping[str, Group],
 ) -> list[Desired]:
+    """Check each document, and make a target of it. A faulty one is recorded in `result` as a failure of its item or unit."""
     served = await _look_up_kinds(plan_ctx.reader, documents)
     reserved = plan_ctx.reserved
     targets: list[Desired] = []
@@ -345,6 +388,7 @@ async def _to_targets(
 async def _look_up_kinds(
     reader: ClusterReader, documents: Iterable[tuple[Document, Place]]
 ) -> dict[tuple[str, str], KindInfo | Problem]:
+    """Look up each apiVersion and kind of the documents in API discovery, concurrently."""
     wanted = {(document.manifest.get("apiVersion"), document.manifest.get("kind")) for document, _ in documents}
     kinds = [(version, kind) for version, kind in wanted if isinstance(version, str) and isinstance(kind, str)]
     answers = await asyncio.gather(*(reader.resource(version, kind) for version, kind in kinds), return_exceptions=True)
@@ -366,4 +410,5 @@ def _record_fault(result: Rendering, ref: Ref, unit: str, tenant: str, problem: 
 
 
 def _find_record(ref: Ref, unit: str, records: Mapping[Key, Record]) -> Record | None:
+    """The record of a faulty manifest's target. The manifest may not have been assigned its unit's namespace yet."""
     return records.get(ref.key) or records.get(replace(ref, namespace=unit).key)

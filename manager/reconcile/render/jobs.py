@@ -1,9 +1,14 @@
-"""Builds the render jobs of groups from the results of their queries: one for each unit, or for each item of `forEach`."""
+"""Builds the render jobs of groups from the results of their queries: one for each unit, or for each item of `forEach`.
+
+A job is a group with all that its templates need, so that a worker can render it without a request. A group has three kinds of
+queries: `forEach` selects its items, `context.resources` the lists for its templates, and `namespacedItems` the objects to copy.
+Each query is rendered, read, and then filtered by its CEL expression `where`.
+Throughout, `place` is the field path of a query, and a *finding* is a hint for the status.
+"""
 
 import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
-from functools import reduce
 from itertools import chain
 from typing import NamedTuple
 
@@ -33,11 +38,10 @@ EVALUATIONS = 2
 """The concurrent evaluations of `where` in a step. Each has the variables for all objects of its query."""
 
 ENTRY_BYTES = 512
-MEMBER_BYTES = 8
-"""What a selected item or a copy, and a member of a filtered list, count towards the memory of a plan.
+"""What a selected item or a copy counts towards the memory of a plan. Their number is a product of units, items and sources."""
 
-They share their sources, but their number is a product of units, items and sources.
-"""
+MEMBER_BYTES = 8
+"""The same for a member of a list that `where` has filtered."""
 
 _NO_SELECTION = ""
 """`ItemDigest.selection` if it is unknown whether the team or the parent has deselected an item."""
@@ -57,7 +61,9 @@ Prepared = tuple[Origin, Job | Problem]
 
 
 class _Context(NamedTuple):
-    lists: dict[str, list[Manifest]]  # by index
+    """The value of the template variable `context`, and the queries from which it descends."""
+
+    lists: dict[str, list[Manifest]]  # by `Query.index`, the name under which a template finds a list
     lineage: Lineage = NO_LINEAGE
 
 
@@ -84,38 +90,44 @@ class Jobs:
 
     async def _prepare(self, subject: Subject) -> list[Prepared]:
         variables = self._shared.variables(subject.unit, self._inputs.tenancy)
-        if (query := subject.group.for_each) is None:
+        query = subject.group.for_each
+        if query is None:
             return [await self._job(subject, variables, _Context({}))]
         try:
-            queries = await self._within_tenant(subject.unit, query)
-            return [job for each in queries for job in await self._for_each(subject, each, variables)]
+            jobs = []
+            for narrowed in await self._within_tenant(subject.unit, query):
+                jobs += await self._jobs_of_items(subject, narrowed, variables)
         except Problem as problem:
             return [_failure(subject, problem)]
+        return jobs
 
     async def _within_tenant(self, unit: Unit, query: Query) -> list[Query]:
         """With scope Tenant, one query for each namespace of the Tenant. It must not get the items of other Tenants."""
-        if unit.namespace or not unit.tenant or query.namespace:
+        is_tenant = bool(unit.tenant) and not unit.namespace
+        if not is_tenant or query.namespace:
             return [query]
         if not (await self._inputs.resource(query.api_version, query.kind)).namespaced:
             return [query]
         return [replace(query, namespace=name) for name in self._inputs.tenancy.members(unit.tenant)]
 
-    async def _for_each(self, subject: Subject, query_template: Query, variables: Manifest) -> list[Prepared]:
+    async def _jobs_of_items(self, subject: Subject, query_template: Query, variables: Manifest) -> list[Prepared]:
+        """Build one job for each item that a query of `forEach` selects."""
         inputs = self._inputs
+
+        # If only some items of the unit are planned, `keys` has those of this kind. Otherwise it is empty.
         kind = split_api_version(query_template.api_version)[0], query_template.kind
         keys = {key for key in inputs.only_items.get(subject.unit.key, ()) if key[:2] == kind}
         if subject.unit.key in inputs.only_items and not keys:
             return []
 
+        # Read the items, and evaluate `where`, which may use the context.
         place = f"{subject.ref.path}.forEach"
-        query = await self._rendered(subject, query_template, variables, place)
-        reads_single = keys and not query.name
-        found = await (
-            inputs.single_items(subject, query, place, keys)
-            if reads_single
-            else inputs.query(subject, query, place, Purpose.ITEMS)
-        )
-        context = await self._context(subject, variables, _Context({}))
+        query = await self._render_query(subject, query_template, variables, place)
+        if keys and not query.name:
+            found = await inputs.single_items(subject, query, place, keys)
+        else:
+            found = await inputs.query(subject, query, place, Purpose.ITEMS)
+        context = await self._complete_context(subject, variables, _Context({}))
         objects = inputs.visible(found.items, status=query.status)
         verdicts = await self._where(query, found, variables | {"context": context.lists}, place)
         self._report_where(subject, query, verdicts, place)
@@ -126,8 +138,9 @@ class Jobs:
             key = Ref.of(manifest).key
             own = subject._replace(item=str(key))
             if subject.owns_items_in(key.namespace):
-                # With a selection in its digest, an item that is gone counts as removed by its team. That is not certain for an
-                # item that is also a target of this parent, because a rollout can delete or relabel it.
+                # The digest lets a rollout tell who has changed an item. If it includes the fields that select the items, an
+                # item that is gone counts as removed by its team. That is not certain for an item that is also a target of this
+                # parent, because a rollout can delete or relabel it.
                 is_target = key in (inputs.records or ())
                 digest = item_digest(query, manifest, _NO_SELECTION if is_target else self._selections[place])
                 inputs.item_digests[part(own.unit.key, own.item), own.ref.path] = digest
@@ -136,17 +149,23 @@ class Jobs:
             lineage = context.lineage.joined(Lineage(frozenset({found.query}), queries_among(ancestors)))
             return await self._job(own, variables | {"item": manifest}, context._replace(lineage=lineage))
 
-        rows = (row for row in zip(objects, found.ancestors, verdicts, strict=True) if row[2] is not False)
-        wanted = [row for row in rows if not keys or Ref.of(row[0]).key in keys]
+        # An item whose `where` has failed stays in the list, so that it gets its Problem.
+        wanted = []
+        for manifest, ancestors, verdict in zip(objects, found.ancestors, verdicts, strict=True):
+            if verdict is False:
+                continue
+            if not keys or Ref.of(manifest).key in keys:
+                wanted.append((manifest, ancestors, verdict))
         reserve(ENTRY_BYTES * len(wanted), place, _SELECT_FEWER)
         return await gathered(job(*row) for row in wanted)
 
     async def _job(self, subject: Subject, variables: Manifest, context: _Context) -> Prepared:
+        """Build the job of one unit or item: read the rest of its context, and the objects that it copies."""
         copies: list[Copy] = []
         undecided: list[tuple[Key, Problem]] = []
         try:
             if len(context.lists) < len(subject.group.context):
-                context = await self._context(subject, variables, context)
+                context = await self._complete_context(subject, variables, context)
             for position in range(len(subject.group.copies)):
                 found, failures = await self._copies(subject, position, variables)
                 copies += found
@@ -156,19 +175,29 @@ class Jobs:
         job = Job(subject.group, variables | {"context": context.lists}, tuple(copies), subject.ref.path)
         return Origin(subject, context.lineage, undecided), job
 
-    async def _context(self, subject: Subject, variables: Manifest, known: _Context) -> _Context:
-        """The `known` context, with the other lists that can be read for this subject."""
+    async def _complete_context(self, subject: Subject, variables: Manifest, known: _Context) -> _Context:
+        """Add the missing lists to the `known` context. A list whose query uses the item waits until there is an item."""
         lacks_item = subject.group.for_each is not None and not subject.item
-        missing = ((at, query) for at, query in enumerate(subject.group.context) if query.index not in known.lists)
-        readable = (at for at, query in missing if not (lacks_item and depends_on_item(query)))
-        found = [known, *await asyncio.gather(*(self._list(subject, at, variables) for at in readable))]
-        lists = {index: objects for each in found for index, objects in each.lists.items()}
-        return _Context(lists, reduce(Lineage.joined, (each.lineage for each in found)))
+        readable = []
+        for position, query in enumerate(subject.group.context):
+            if query.index in known.lists:
+                continue
+            if lacks_item and depends_on_item(query):
+                continue
+            readable.append(position)
+        contexts = await asyncio.gather(*(self._read_context_list(subject, position, variables) for position in readable))
 
-    async def _list(self, subject: Subject, position: int, variables: Manifest) -> _Context:
+        lists = dict(known.lists)
+        lineage = known.lineage
+        for context in contexts:
+            lists |= context.lists
+            lineage = lineage.joined(context.lineage)
+        return _Context(lists, lineage)
+
+    async def _read_context_list(self, subject: Subject, position: int, variables: Manifest) -> _Context:
         """One list of the context. Raises if `where` fails for an object, because an incomplete list could prune targets."""
         place = f"{subject.ref.path}.context.resources[{position}]"
-        query = await self._rendered(subject, subject.group.context[position], variables, place)
+        query = await self._render_query(subject, subject.group.context[position], variables, place)
         found = await self._inputs.query(subject, query, place, Purpose.CONTEXT)
         objects = self._inputs.visible(found.items, status=query.status)
         verdicts = await self._where(query, found, variables, place)
@@ -186,10 +215,10 @@ class Jobs:
         return _Context({query.index: selected}, found.lineage)
 
     async def _copies(self, subject: Subject, position: int, variables: Manifest) -> tuple[list[Copy], list[tuple[Key, Problem]]]:
-        """The copies of one query, and `Origin.undecided`."""
+        """Return the copies of one query, and the key and the problem of each copy for whose source `where` has failed."""
         namespace = subject.unit.namespace
         place = f"{subject.ref.path}.namespacedItems[{position}]"
-        query = await self._rendered(subject, subject.group.copies[position], variables, place)
+        query = await self._render_query(subject, subject.group.copies[position], variables, place)
         found = await self._inputs.query(subject, query, place, Purpose.COPY)
         verdicts = await self._where(query, found, variables, place)
         reserve(ENTRY_BYTES * sum(verdict is not False for verdict in verdicts), place, _SELECT_FEWER)
@@ -202,15 +231,12 @@ class Jobs:
             if is_own_target or verdict is False:
                 continue
             has_other_source = True
-            if (
-                query.selects_all
-                and is_helm_release(source)
-                and not self._still_copies_helm_release(subject, source, query, place)
-            ):
+            is_helm_record = query.selects_all and is_helm_release(source)
+            if is_helm_record and not self._still_copies_helm_release(subject, source, query, place):
                 continue
             if isinstance(verdict, Problem):
                 undecided.append((_copy_key(source, query, namespace), _with_object_name(source, verdict)))
-            elif is_ancestor(source, lineage, namespace, query.copy_name):
+            elif is_ancestor(source, lineage, namespace, query.copy_name):  # the copy would overwrite its own original
                 self._report(subject, cycle_finding(place, Ref.of(source).key))
             else:
                 copies.append(Copy(source, position, query.copy_name, lineage))
@@ -219,10 +245,10 @@ class Jobs:
             self._report(subject, copy_finding(place, namespace, copies=has_other_source))
         else:
             self._report_where(subject, query, verdicts, place)
-        self._check_keys(subject, query, copies, place)
+        self._report_keys(subject, query, copies, place)
         return copies, undecided
 
-    def _check_keys(self, subject: Subject, query: Query, copies: list[Copy], place: str) -> None:
+    def _report_keys(self, subject: Subject, query: Query, copies: list[Copy], place: str) -> None:
         if query.keys:
             self._report(subject, keys_finding(f"{place}.keys", query, (copy.manifest for copy in copies)))
         if query.rename_keys:
@@ -237,7 +263,8 @@ class Jobs:
         self._report(subject, helm_finding(place, copied=is_recorded))
         return is_recorded
 
-    async def _rendered(self, subject: Subject, query: Query, variables: Manifest, place: str) -> Query:
+    async def _render_query(self, subject: Subject, query: Query, variables: Manifest, place: str) -> Query:
+        """Evaluate the templates in the fields of a query, such as a name that depends on the namespace."""
         if subject.group.engine is Engine.NONE or not templated_texts(query):
             return query
         (answer,) = await self._inputs.renderer.queries([(query, variables)])
@@ -250,22 +277,26 @@ class Jobs:
         if not query.where or not found.items:
             return [True] * len(found.items)
         names = identifiers(query.where)
+        # In `where`, `item` is the object that is tested, so the item of `forEach` is called `each`.
         offered = {"each" if name == "item" else name: value for name, value in variables.items()}
         used = {name: value for name, value in offered.items() if name in names}
 
         key = (place, id(found), *map(id, used.values()))
         if key not in self._verdicts:
             objects = self._inputs.visible(found.items, status=query.status)
-            asked = self._evaluate(query.where, objects, used, place)
-            self._verdicts[key] = (found, used), asyncio.ensure_future(asked)  # an id is unique only while its object exists
-        selected, problems = await self._verdicts[key][1]
+            task = asyncio.ensure_future(self._evaluate(query.where, objects, used, place))
+            self._verdicts[key] = (found, used), task  # keep both alive: an id is unique only while its object exists
+        _, evaluation = self._verdicts[key]
+        selected, problems = await evaluation
         return [problems.get(position, bool(verdict)) for position, verdict in enumerate(selected)]
 
     async def _evaluate(self, text: str, objects: list[Manifest], variables: Manifest, place: str) -> _Evaluated:
         async with self._evaluating:
             verdicts = await self._inputs.renderer.where(text, [variables | {"item": manifest} for manifest in objects])
         problems = {
-            at: _with_path_of_where(place, verdict) for at, verdict in enumerate(verdicts) if isinstance(verdict, Problem)
+            position: _with_path_of_where(place, verdict)
+            for position, verdict in enumerate(verdicts)
+            if isinstance(verdict, Problem)
         }
         return _Evaluated(bytes(verdict is True for verdict in verdicts), problems)
 
@@ -278,11 +309,13 @@ class Jobs:
 
 
 def _failure(subject: Subject, problem: Problem) -> Prepared:
-    return Origin(subject), problem.reworded(str(problem))  # its traceback refers to the objects that were read
+    """The result for a subject that has no job. It has a copy of the problem, without the traceback."""
+    return Origin(subject), problem.reworded(str(problem))  # a traceback would keep the objects that were read
 
 
 def _with_path_of_where(place: str, problem: Problem) -> Problem:
-    return problem.reworded(f"{place}.where{', ' if problem.message.startswith('line ') else ': '}{problem}")
+    separator = ", " if problem.message.startswith("line ") else ": "
+    return problem.reworded(f"{place}.where{separator}{problem}")
 
 
 def _with_object_name(manifest: Manifest, problem: Problem) -> Problem:
@@ -313,7 +346,11 @@ class _SharedVariables:
 
 
 def _visible_tenant(tenant: Manifest, source: TenantSource) -> Manifest:
-    """Capsule's generators also see the status and the resourceVersion. Every change of such a Tenant triggers a reconcile."""
+    """The Tenant as templates see it.
+
+    For a Tenant of Capsule, that includes the status and the resourceVersion, which Capsule's generators see too. Every change
+    of such a Tenant triggers a reconcile.
+    """
     shown = visible(tenant)
     if source is not TenantSource.CAPSULE:
         return shown

@@ -1,4 +1,8 @@
-"""Renders some groups of any parent, only to find out whether they have certain targets."""
+"""Renders some groups of any parent, only to find out whether they have certain targets.
+
+For example, before a parent deletes a ConfigMap, it asks whether another parent renders that ConfigMap. For each target, the
+answer is yes (`Sample.desired`), unknown because the rendering failed (`Sample.unknown`), or no.
+"""
 
 from collections.abc import Callable, Sequence, Set
 from dataclasses import dataclass, field, replace
@@ -36,8 +40,8 @@ class Sample:
 
     desired: dict[Key, Desired] = field(default_factory=dict)
     unknown: dict[Key, Problem] = field(default_factory=dict)
-    of_items: set[Key] = field(default_factory=set)  # they are unknown only because of failed items
-    sources: dict[Source, set[str]] = field(default_factory=dict)
+    of_items: set[Key] = field(default_factory=set)  # the part of `unknown` whose only cause is a failed item of `forEach`
+    sources: dict[Source, set[str]] = field(default_factory=dict)  # what the rendering has read
 
 
 async def sample(
@@ -56,36 +60,44 @@ async def sample(
         return found
     try:
         selected = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).units
-        units = [selected[name] for name in (selected if "" in names else sorted(names)) if name in selected]
+        candidates = selected if "" in names else sorted(names)
+        units = [selected[name] for name in candidates if name in selected]
         units = list(filter(among, units))
         names = {unit.key for unit in units}
         failed = await _render(plan_ctx, parent, intent, groups, units, keys, now, found)
     except Problem as problem:
-        failed = [] if problem.reason == Reason.NO_TENANT else [UnitProblem(name, problem) for name in names]
+        if problem.reason == Reason.NO_TENANT:  # a parent without a Tenant renders nothing
+            return found
+        failed = [UnitProblem(name, problem) for name in names]
     if failed:
         await _note_unknown(found, intent, keys - found.desired.keys(), failed)
     return found
 
 
 async def _note_unknown(found: Sample, intent: Intent, keys: Set[Key], failures: list[UnitProblem]) -> None:
-    by_unit = {"": failures}
+    """Add to `found.unknown` those of the unrendered `keys` that one of the failures may concern."""
+    by_unit = {"": failures}  # every failure concerns a target that any unit can render
     for failure in failures:
         if failure.unit:
             by_unit.setdefault(failure.unit, []).append(failure)
 
     async for key in paced(keys):
         for failure in by_unit.get(unit_for(intent, key), ()):
-            if failure.only not in (None, key) or _is_out_of_reach(key, failure, intent):
+            is_about_other_target = failure.only not in (None, key)
+            if is_about_other_target or _is_out_of_reach(key, failure, intent):
                 continue
             found.unknown[key] = failure.problem
-            if failure.only or not failure.item:
+            if failure.only or not failure.item:  # it is about this very target, or about the whole unit
                 found.of_items.discard(key)
                 break
             found.of_items.add(key)
 
 
 def _is_out_of_reach(key: Key, failure: UnitProblem, intent: Intent) -> bool:
-    """Whether a failed item can have targets only beside itself or in its unit, and this one is elsewhere."""
+    """Whether the target is in a namespace where the failed item cannot have targets.
+
+    An item reaches its own namespace, its unit and cluster-scoped objects, and other namespaces only if its group allows that.
+    """
     item_namespace = item_key(failure.item).namespace
     if not item_namespace or key.namespace in ("", item_namespace, failure.unit):
         return False
@@ -102,6 +114,7 @@ async def _render(
     now: datetime,
     found: Sample,
 ) -> list[UnitProblem]:
+    """Render `groups` for the units, add the targets among `keys` to `found`, and return the problems."""
     # The other groups are emptied instead of removed, because messages name a group by its position.
     empty = Group("", namespace_names=_NOWHERE)
     intent = replace(whole, groups=tuple(group if group in groups else empty for group in whole.groups))
@@ -109,7 +122,7 @@ async def _render(
     reads = Reads()
     failed = list[UnitProblem]()
     frozen = frozen_units(plan_ctx, parent, intent)
-    for at in range(0, len(units), UNITS):
+    for start in range(0, len(units), UNITS):
         inputs = Inputs(
             plan_ctx.reader,
             plan_ctx.renderer,
@@ -121,9 +134,10 @@ async def _render(
             common=reads,
             all_groups=whole.groups,
         )
-        part = [unit for unit in units[at : at + UNITS] if unit.key not in frozen]
-        rendering = await render(plan_ctx, inputs, intent, Owner(parent.manager, parent.uid, ""), part, {}, now)
-        wanted = distinct(rendering.withheld)[0] | rendering.desired  # a failed item gets its targets when it is corrected
+        batch = [unit for unit in units[start : start + UNITS] if unit.key not in frozen]
+        rendering = await render(plan_ctx, inputs, intent, Owner(parent.manager, parent.uid, ""), batch, {}, now)
+        withheld, _ = distinct(rendering.withheld)
+        wanted = withheld | rendering.desired  # a failed item gets its targets when it is corrected
         found.desired |= {key: target for key, target in wanted.items() if key in keys}
         failed += rendering.problems
     return failed

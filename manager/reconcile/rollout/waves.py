@@ -232,7 +232,7 @@ class Waves:
         tenants = proposal.selection.tenants or (proposal.tenancy.tenants if proposal.tenancy else ())
         if rollout.progress.phase is not Phase.COMPLETE:
             survey.ignore_edited(proposal)
-        survey.update(survey.planned(proposal), units)
+        survey.update(survey.batch_of(proposal), units)
         groups = survey.changing(rollout.progress)
         progress = rollout.progress
         halted = survey.halted(progress, self._state.records)

@@ -93,4 +93,4 @@ def all_units(plan_ctx: PlanContext, state: ParentState, intent: Intent) -> froz
 
 def _has_drifted(plan_ctx: PlanContext, state: ParentState, unit: str) -> bool:
     records = {key: state.records[key] for key in state.records.of((unit,))}
-    return any(plan_ctx.index.differing(records, state.parent.manager))
+    return any(plan_ctx.index.possibly_drifted(records, state.parent.manager))

@@ -18,7 +18,7 @@ from copyhold.apis.status_format import OldBehaviour, keeps
 from copyhold.manager.common.pacing import gathered
 from copyhold.manager.common.plan_memory import check_kept, keep
 from copyhold.manager.kube.capabilities import CapabilityReader
-from copyhold.manager.reconcile.plan.succession import transferring
+from copyhold.manager.reconcile.plan.succession import transferring_holders
 from copyhold.manager.reconcile.read.plan_context import PlanContext
 from copyhold.manager.reconcile.read.rendered_instance import GeneratedValues
 from copyhold.manager.reconcile.read.sources import Inputs
@@ -208,7 +208,7 @@ class Keeper:
         """Whether the object has other parents, and all of them hand it over to this instance."""
         parent = self.inputs.parent
         others = [hold for hold in observe(live).others(parent.manager) if may_exist(hold.manager, self.plan_ctx.exists)]
-        return bool(others) and len(await transferring(self.plan_ctx, parent, key, others)) == len(others)
+        return bool(others) and len(await transferring_holders(self.plan_ctx, parent, key, others)) == len(others)
 
 
 def _document(item: RenderedObject) -> Document:

@@ -192,7 +192,7 @@ def test_target_differs_unless_it_matches_its_record(found, differs: bool) -> No
     index, record = TargetIndex(), build.record()
     if found is not None:
         index.note(record.key, found)
-    assert any(index.differing({record.key: record}, build.hold().manager)) == differs
+    assert any(index.possibly_drifted({record.key: record}, build.hold().manager)) == differs
 
 
 @given(st.lists(st.tuples(st.sampled_from("abc"), st.none() | LIVES), max_size=8))
@@ -203,7 +203,7 @@ def test_only_the_names_of_stored_objects_are_kept(changes: list[tuple[str, Live
             index.remove(KEY._replace(name=name))
         else:
             index.note(KEY._replace(name=name), one)
-    assert not any(index.differing({}, "a parent without targets"))
+    assert not any(index.possibly_drifted({}, "a parent without targets"))
 
     kept = list(filter(None, map(index.live, index.keys(*KEY[:2]))))
     used = {each.manager for one in kept for each in one.holdings}.union(*(one.finalizers for one in kept))
