@@ -11,7 +11,7 @@ from copyhold.manager.controller.cache import Cache
 from copyhold.manager.controller.handlers import cached_namespace, relevant_fields, resource_of, without_managed_fields
 from copyhold.manager.kube.interfaces import ClusterReader, Resource
 from copyhold.manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
-from copyhold.manager.reconcile.read.live import listed
+from copyhold.manager.reconcile.read.objects import list_objects
 from copyhold.policy.tenancy import Tenancy, TenantSource
 
 FEW = 4
@@ -109,7 +109,7 @@ async def _read(
         if names is not None and len(names) <= FEW:
             items = await gathered(reader.get(resource, "", name, metadata=metadata) for name in sorted(names))
             return found | {item["metadata"]["name"]: as_cached(item) for item in items if item}
-        async for item in listed(reader, resource, "", "", None, metadata=metadata):
+        async for item in list_objects(reader, resource, "", "", None, metadata=metadata):
             if names is None or item["metadata"]["name"] in names:
                 found[item["metadata"]["name"]] = as_cached(item)
     except Gone:  # the CRD of the Tenants is deleted, so none can select anything

@@ -9,7 +9,7 @@ from copyhold.apis.problems import Problem
 from copyhold.apis.record import Record
 from copyhold.manager.dryrun.layer import Layer, only_metadata
 from copyhold.manager.kube.interfaces import Actor, ClusterReader, Resource
-from copyhold.manager.reconcile.read.live import resource_of
+from copyhold.manager.reconcile.read.resources import resource_of
 
 FEWEST = 200
 """For a list, the API server visits all objects of the kind. Fewer targets than this are read one by one."""

@@ -36,7 +36,7 @@ from copyhold.manager.kube.permissions import is_allowed_for
 from copyhold.manager.reconcile.read.actors import actor_for, proof_for
 from copyhold.manager.reconcile.read.creation import check_creation
 from copyhold.manager.reconcile.read.denials import Denials
-from copyhold.manager.reconcile.read.live import resource_for, resource_of
+from copyhold.manager.reconcile.read.resources import resource_for, resource_of
 from copyhold.manager.reconcile.write.attempts import check_recreate
 from copyhold.manager.reconcile.write.ssa import must_read, send_apply, stored_entries
 from copyhold.manager.reconcile.write.transfer import PlannedTransfer

@@ -22,7 +22,8 @@ from copyhold.manager.common.pacing import gathered
 from copyhold.manager.kube.addressing import collection_path
 from copyhold.manager.kube.interfaces import Actor
 from copyhold.manager.library.cluster import OwnerCluster
-from copyhold.manager.reconcile.read.live import read_metadata, resource_of
+from copyhold.manager.reconcile.read.objects import read_metadata
+from copyhold.manager.reconcile.read.resources import resource_of
 from copyhold.policy.kube.contents import has_data
 from copyhold.policy.kube.deep_json import decode_json, limit_depth
 from copyhold.policy.plan.deletion import ORPHANING

@@ -20,8 +20,8 @@ from copyhold.manager.reconcile.plan.checks import check_templates
 from copyhold.manager.reconcile.plan.planner import propose
 from copyhold.manager.reconcile.plan.without_rendering import propose_nothing
 from copyhold.manager.reconcile.read.actors import actor_for
-from copyhold.manager.reconcile.read.live import resource_for
 from copyhold.manager.reconcile.read.plan_context import PlanContext, PlanRequest
+from copyhold.manager.reconcile.read.resources import resource_for
 from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.manager.render.coercion import Schemas
 from copyhold.policy.plan.decision import Decision, Owner, Verb

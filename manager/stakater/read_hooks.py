@@ -7,7 +7,9 @@ from copyhold.apis.kind import Parent
 from copyhold.apis.problems import Problem
 from copyhold.manager.common.pacing import gathered
 from copyhold.manager.reconcile.plan.hooks import ReadHooks
-from copyhold.manager.reconcile.read.live import LiveReader, read_metadata, resource_of
+from copyhold.manager.reconcile.read.live import LiveReader
+from copyhold.manager.reconcile.read.objects import read_metadata
+from copyhold.manager.reconcile.read.resources import resource_of
 from copyhold.policy.plan.decision import Item
 from copyhold.policy.stakater.restored_instances import earlier_instance, may_be_restored
 

@@ -15,8 +15,8 @@ from copyhold.manager.kube.interfaces import Applied, Resource
 from copyhold.manager.library.scheduler import ConditionsOnly, SingleCall
 from copyhold.manager.reconcile.context import Clock, Observer, ReconcileContext
 from copyhold.manager.reconcile.read.index import TargetIndex
-from copyhold.manager.reconcile.read.live import resource_of
 from copyhold.manager.reconcile.read.plan_context import PlanContext
+from copyhold.manager.reconcile.read.resources import resource_of
 from copyhold.manager.reconcile.state.inventory import Inventory
 from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.policy.account import Accounts

@@ -15,7 +15,7 @@ from copyhold.manager.embedded.fieldmanager import managed
 from copyhold.manager.kube.interfaces import Applied, Resource
 from copyhold.manager.library.scheduler import ConditionsOnly, SingleCall
 from copyhold.manager.reconcile.context import Result
-from copyhold.manager.reconcile.read.live import resource_of
+from copyhold.manager.reconcile.read.resources import resource_of
 from copyhold.manager.reconcile.reconciler import reconcile
 from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.manager.render.coercion import Schemas

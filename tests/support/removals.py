@@ -5,8 +5,8 @@ from typing import NamedTuple
 
 from copyhold.apis.problems import Invalid
 from copyhold.apis.reasons import Reason
-from copyhold.manager.reconcile.read.live import resource_of
-from copyhold.manager.reconcile.render.desired import Rendering
+from copyhold.manager.reconcile.read.resources import resource_of
+from copyhold.manager.reconcile.render.rendering import Rendering
 from copyhold.policy.plan.decide import decide
 from copyhold.policy.plan.order import Plan
 from copyhold.policy.ssa.ownership import observe

@@ -15,7 +15,7 @@ from copyhold.manager.dryrun.validation import Validating
 from copyhold.manager.kube.interfaces import Actor, Cluster, ClusterReader, Listing, Resource
 from copyhold.manager.kube.resources import NAMESPACES
 from copyhold.manager.reconcile.read.actors import actor_for
-from copyhold.manager.reconcile.read.live import resource_for
+from copyhold.manager.reconcile.read.resources import resource_for
 from copyhold.policy.plan.decision import Decision, Owner
 
 

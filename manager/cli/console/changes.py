@@ -24,7 +24,7 @@ from copyhold.manager.dryrun.preview import Preview, preview_of
 from copyhold.manager.dryrun.user_reads import UserReads
 from copyhold.manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
 from copyhold.manager.kube.published_settings import known_settings
-from copyhold.manager.reconcile.read.live import resource_for
+from copyhold.manager.reconcile.read.resources import resource_for
 from copyhold.manager.render.coercion import Schemas
 from copyhold.manager.render.pool import Renderer
 from copyhold.manager.render.wire import WorkerLimits

@@ -16,7 +16,7 @@ from copyhold.manager.cli.console.targets import read_targets
 from copyhold.manager.cli.console.viewer import HEARTBEAT_SECONDS, Viewer
 from copyhold.manager.kube.interfaces import Resource
 from copyhold.manager.kube.resources import SECRETS
-from copyhold.manager.reconcile.read.live import resource_of
+from copyhold.manager.reconcile.read.resources import resource_of
 
 EVENTS = Resource("", "v1", "Event", "events", namespaced=True)
 RECENT = 20

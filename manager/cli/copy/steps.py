@@ -38,7 +38,7 @@ from copyhold.manager.client.planner.plan_report import PlannedTarget
 from copyhold.manager.common.pacing import gathered
 from copyhold.manager.dryrun.object_names import named_kinds, named_object
 from copyhold.manager.dryrun.user_reads import Unreadable
-from copyhold.manager.reconcile.read.live import resource_for
+from copyhold.manager.reconcile.read.resources import resource_for
 from copyhold.policy.account import resolve_account
 from copyhold.policy.copies import copy_of, with_keys
 from copyhold.policy.deploying_tools import FIELD_MANAGER

@@ -21,7 +21,8 @@ from copyhold.manager.kube.interfaces import Actor
 from copyhold.manager.reconcile.plan.decisions import owner_of
 from copyhold.manager.reconcile.read.plan_context import PlanContext, PlanRequest
 from copyhold.manager.reconcile.read.sources import Inputs
-from copyhold.manager.reconcile.render.desired import Rendering, render
+from copyhold.manager.reconcile.render.desired import render
+from copyhold.manager.reconcile.render.rendering import Rendering
 from copyhold.manager.stakater.library import library
 from copyhold.manager.stakater.rendering import TemplateSource
 from copyhold.policy.account import account

@@ -8,7 +8,7 @@ from copyhold.apis.kind import find
 from copyhold.apis.meta import Manifest, Ref
 from copyhold.apis.values import value_class
 from copyhold.manager.reconcile.read.rendered_instance import RenderedInstance
-from copyhold.manager.reconcile.render.desired import Rendering
+from copyhold.manager.reconcile.render.rendering import Rendering
 from copyhold.manager.render.documents import Document, Origin
 from copyhold.manager.render.lines import line_of
 from copyhold.policy.kube.deep_json import expanded

@@ -18,7 +18,7 @@ from copyhold.manager.dryrun.overlay import Overlay
 from copyhold.manager.dryrun.preview import DryRun, Preview
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.kube.permissions import is_allowed_for
-from copyhold.manager.reconcile.read.live import resource_of
+from copyhold.manager.reconcile.read.resources import resource_of
 from copyhold.manager.render.coercion import Schemas
 from copyhold.manager.render.pool import Renderer
 from copyhold.policy.account import Accounts

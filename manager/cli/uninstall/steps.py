@@ -34,7 +34,7 @@ from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.kube.finalizers import set_finalizers
 from copyhold.manager.kube.interfaces import Resource
 from copyhold.manager.kube.resources import DEPLOYMENTS, LEASES, RBAC_RESOURCES
-from copyhold.manager.reconcile.read.live import resource_of
+from copyhold.manager.reconcile.read.resources import resource_of
 from copyhold.manager.reconcile.state.inventory import API_VERSION, KIND, RECORD_OF, Inventory, drop_shard
 from copyhold.manager.reconcile.state.leftovers import is_of_library
 from copyhold.manager.reconcile.state.recover import recover

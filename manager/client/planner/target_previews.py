@@ -18,7 +18,8 @@ from copyhold.manager.dryrun.preview import APPLIES, DryRun, Preview, preview_of
 from copyhold.manager.dryrun.user_reads import Unreadable
 from copyhold.manager.reconcile.plan.proposal import Proposal
 from copyhold.manager.reconcile.read.actors import actor_for
-from copyhold.manager.reconcile.read.live import read_metadata, resource_for
+from copyhold.manager.reconcile.read.objects import read_metadata
+from copyhold.manager.reconcile.read.resources import resource_for
 from copyhold.manager.reconcile.write.recreation import check_contents
 from copyhold.policy.plan.decision import Decision, Item, Verb
 from copyhold.policy.ssa.ownership import observe

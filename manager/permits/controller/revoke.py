@@ -26,8 +26,9 @@ from copyhold.manager.reconcile.plan.decisions import owner_of
 from copyhold.manager.reconcile.plan.observe import observe_records
 from copyhold.manager.reconcile.prune.all_targets import prune_all
 from copyhold.manager.reconcile.read.actors import actor_for, proof_for
-from copyhold.manager.reconcile.read.live import read_metadata, resource_of
+from copyhold.manager.reconcile.read.objects import read_metadata
 from copyhold.manager.reconcile.read.plan_context import PlanContext, PlanRequest
+from copyhold.manager.reconcile.read.resources import resource_of
 from copyhold.manager.reconcile.state.outcome import Outcome
 from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
 from copyhold.manager.reconcile.write.executor import execute_one

@@ -8,7 +8,8 @@ from copyhold.apis.meta import Key
 from copyhold.apis.problems import Blocked, Invalid, Rejected, TooLarge
 from copyhold.apis.reasons import Reason
 from copyhold.manager.reconcile.read.actors import actor_for
-from copyhold.manager.reconcile.read.live import read_metadata, resource_for
+from copyhold.manager.reconcile.read.objects import read_metadata
+from copyhold.manager.reconcile.read.resources import resource_for
 from copyhold.manager.reconcile.state.outcome import Outcome
 from copyhold.manager.reconcile.write.options import ExecuteOptions
 from copyhold.manager.reconcile.write.removal_actions import apply_nothing, prepare_release, read_for_release, remove

@@ -17,7 +17,7 @@ from copyhold.manager.common.pacing import gathered, paced
 from copyhold.manager.kube.interfaces import Actor, ClusterReader, Resource
 from copyhold.manager.reconcile.plan.orphan_groups import match_orphans
 from copyhold.manager.reconcile.plan.peers import Peers
-from copyhold.manager.reconcile.read.live import listed
+from copyhold.manager.reconcile.read.objects import list_objects
 from copyhold.manager.reconcile.read.plan_context import PlanContext
 from copyhold.policy.kube.contents import CRD
 from copyhold.policy.prune.confirm_settings import ConfirmSettings
@@ -68,7 +68,7 @@ async def live_contents(reader: ClusterReader, containers: Set[Key], actor: Acto
 
     async def search(resource: Resource, namespace: str, labels: str) -> None:
         with suppress(Forbidden, Gone):  # a cluster has many kinds that Copyhold may not read
-            async for item in listed(reader, resource, namespace, labels, actor, metadata=True):
+            async for item in list_objects(reader, resource, namespace, labels, actor, metadata=True):
                 if labels_of(item).keys() & {MANAGED, ORPHANED}:
                     found.extend((key, item) for key in containers_of(Ref.of(item).key, resource.plural) if key in containers)
 

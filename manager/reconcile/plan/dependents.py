@@ -14,7 +14,8 @@ from copyhold.manager.common.pacing import gathered, paced
 from copyhold.manager.kube.interfaces import ClusterReader
 from copyhold.manager.reconcile.plan.contents import recorded_in
 from copyhold.manager.reconcile.read.actors import actor_for
-from copyhold.manager.reconcile.read.live import listed, read_metadata, resource_of
+from copyhold.manager.reconcile.read.objects import list_objects, read_metadata
+from copyhold.manager.reconcile.read.resources import resource_of
 from copyhold.policy.plan.decision import Owner, Verb
 from copyhold.policy.plan.order import Plan
 from copyhold.policy.prune.containers import NAMESPACE
@@ -74,7 +75,7 @@ async def _read_owners(
     async def list_kinds_of(targets: list[Record]) -> None:
         for resource in set(map(resource_of, targets)):
             with suppress(Problem):  # they are read by name then
-                async for item in listed(reader, resource, "", f"{PARENT_PREFIX}{owner.parent}", actor, metadata=True):
+                async for item in list_objects(reader, resource, "", f"{PARENT_PREFIX}{owner.parent}", actor, metadata=True):
                     owners[Ref.of(item).key] = owners_of(item, records)
 
     # Each round reads the owners that the previous one has found, until no new target appears.

@@ -10,7 +10,7 @@ from copyhold.apis.meta import Key
 from copyhold.apis.problems import Blocked
 from copyhold.manager.common.pacing import gathered
 from copyhold.manager.kube.interfaces import Resource
-from copyhold.manager.reconcile.read.live import resource_of
+from copyhold.manager.reconcile.read.resources import resource_of
 from copyhold.manager.reconcile.read.sources import Inputs
 from copyhold.policy.plan.decision import Item
 from copyhold.policy.plan.feedback import detour_finding, is_detour

@@ -15,10 +15,11 @@ from copyhold.manager.kube.interfaces import Actor
 from copyhold.manager.reconcile.plan.hooks import read_hooks_of
 from copyhold.manager.reconcile.plan.succession import with_creators, with_eviction
 from copyhold.manager.reconcile.plan.unresolved import is_certainly_unwanted
-from copyhold.manager.reconcile.read.live import LiveReader, resource_of
+from copyhold.manager.reconcile.read.live import LiveReader
 from copyhold.manager.reconcile.read.plan_context import PlanContext, PlanRequest
+from copyhold.manager.reconcile.read.resources import resource_of
 from copyhold.manager.reconcile.read.sources import Inputs
-from copyhold.manager.reconcile.render.desired import Rendering
+from copyhold.manager.reconcile.render.rendering import Rendering
 from copyhold.policy.agenda.batching import is_among
 from copyhold.policy.plan.decision import Item
 from copyhold.policy.plan.exception_hooks import with_overrides

@@ -22,8 +22,9 @@ from copyhold.apis.reasons import Reason
 from copyhold.manager.common.pacing import gathered, paced
 from copyhold.manager.kube.interfaces import Actor
 from copyhold.manager.reconcile.read.actors import actor_for
-from copyhold.manager.reconcile.read.live import current_resource, read_metadata, resource_of
+from copyhold.manager.reconcile.read.objects import read_metadata
 from copyhold.manager.reconcile.read.plan_context import PlanContext
+from copyhold.manager.reconcile.read.resources import current_resource, resource_of
 from copyhold.manager.reconcile.read.sources import Source
 from copyhold.manager.reconcile.render.sample import Sample, sample
 from copyhold.policy.account import account

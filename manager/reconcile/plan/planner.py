@@ -19,10 +19,11 @@ from copyhold.manager.reconcile.plan.proposal import Proposal, with_delete_budge
 from copyhold.manager.reconcile.plan.unresolved import unresolved_shared, with_sharers
 from copyhold.manager.reconcile.plan.withheld_bindings import withheld_bindings
 from copyhold.manager.reconcile.plan.without_rendering import propose_nothing
-from copyhold.manager.reconcile.read.live import resource_of
 from copyhold.manager.reconcile.read.plan_context import PlanContext, PlanRequest, UnitProblem, frozen_units
+from copyhold.manager.reconcile.read.resources import resource_of
 from copyhold.manager.reconcile.read.sources import Inputs, Reads
-from copyhold.manager.reconcile.render.desired import Rendering, render
+from copyhold.manager.reconcile.render.desired import render
+from copyhold.manager.reconcile.render.rendering import Rendering
 from copyhold.policy.account import account
 from copyhold.policy.agenda.batching import concerns_others
 from copyhold.policy.cel.conditions import uses_now

@@ -11,7 +11,7 @@ from dataclasses import replace
 from copyhold.apis.intent import Intent, ScopeKind
 from copyhold.apis.meta import Key
 from copyhold.apis.record import SHARED, Record
-from copyhold.manager.reconcile.render.desired import Rendering
+from copyhold.manager.reconcile.render.rendering import Rendering
 from copyhold.policy.agenda.batching import as_shared
 from copyhold.policy.kube.contents import has_data, is_access
 from copyhold.policy.record_index import RecordIndex

@@ -16,7 +16,7 @@ from copyhold.manager.reconcile.plan.observe import observe_records
 from copyhold.manager.reconcile.plan.unresolved import is_certainly_unwanted
 from copyhold.manager.reconcile.read.plan_context import PlanContext, PlanRequest
 from copyhold.manager.reconcile.read.sources import Inputs
-from copyhold.manager.reconcile.render.desired import Rendering
+from copyhold.manager.reconcile.render.rendering import Rendering
 from copyhold.policy.kube.contents import is_binding
 from copyhold.policy.plan.changes import with_change
 from copyhold.policy.plan.decision import Decision, Item, Verb

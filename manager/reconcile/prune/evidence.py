@@ -16,7 +16,7 @@ from copyhold.manager.reconcile.plan.dependents import read_references
 from copyhold.manager.reconcile.plan.peers import Peers
 from copyhold.manager.reconcile.read.actors import actor_for
 from copyhold.manager.reconcile.read.bindings import read_subjects
-from copyhold.manager.reconcile.read.live import read_metadata
+from copyhold.manager.reconcile.read.objects import read_metadata
 from copyhold.manager.reconcile.read.plan_context import PlanContext
 from copyhold.manager.reconcile.read.sources import Source
 from copyhold.policy.kube.contents import is_binding

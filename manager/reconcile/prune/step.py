@@ -14,7 +14,7 @@ from copyhold.manager.reconcile.plan.without_rendering import propose_nothing
 from copyhold.manager.reconcile.prune.consistent_reads import confirm_removals
 from copyhold.manager.reconcile.prune.evidence import Judged, gather, pass_gates
 from copyhold.manager.reconcile.prune.waits import OUTDATED_DELAY, delay_pruning, requeue_waiting
-from copyhold.manager.reconcile.read.live import read_parent
+from copyhold.manager.reconcile.read.objects import read_parent
 from copyhold.manager.reconcile.read.plan_context import PlanRequest
 from copyhold.manager.reconcile.state.outcome import unit_of
 from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState

@@ -18,8 +18,8 @@ from copyhold.manager.reconcile.plan.peers import Peers
 from copyhold.manager.reconcile.prune.unfinished_bindings import replacements_in
 from copyhold.manager.reconcile.read.actors import actor_for, proof_for
 from copyhold.manager.reconcile.read.bindings import read_binding, read_subjects
-from copyhold.manager.reconcile.read.live import resource_for
 from copyhold.manager.reconcile.read.plan_context import PlanContext
+from copyhold.manager.reconcile.read.resources import resource_for
 from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
 from copyhold.policy.plan.decision import Decision, Owner
 from copyhold.policy.plan.subjects import (

@@ -9,7 +9,8 @@ from copyhold.apis.problems import Forbidden
 from copyhold.manager.common.pacing import gathered
 from copyhold.manager.kube.interfaces import ClusterReader
 from copyhold.manager.reconcile.read.actors import actor_for
-from copyhold.manager.reconcile.read.live import listed, resource_for
+from copyhold.manager.reconcile.read.objects import list_objects
+from copyhold.manager.reconcile.read.resources import resource_for
 from copyhold.policy.plan.decision import Decision, Owner
 from copyhold.policy.plan.subjects import Subjects, subjects_of
 
@@ -37,7 +38,7 @@ async def read_subjects(reader: ClusterReader, owner: Owner, bindings: Iterable[
         selector = f"{PARENT_PREFIX}{owner.parent}"
         for resource in set(map(resource_for, decisions.values())):
             with suppress(Forbidden):  # they are read by name then
-                async for item in listed(reader, resource, "", selector, actor_for(owner), metadata=False):
+                async for item in list_objects(reader, resource, "", selector, actor_for(owner), metadata=False):
                     add_subjects(item)
 
     unread = decisions.keys() - subjects.keys()

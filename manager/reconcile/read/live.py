@@ -1,21 +1,23 @@
-"""Provides the live state of targets: from the index if possible, and otherwise from the API server."""
+"""Provides the live state of targets: from the index if possible, and otherwise from the API server.
+
+The *index* is the controller's cache of the metadata of managed objects. A `Live` is the summary of that metadata for one
+object.
+"""
 
 import asyncio
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import Awaitable, Callable
 from dataclasses import field
-from functools import lru_cache
 
-from copyhold.apis.kind import Parent
-from copyhold.apis.meta import Key, Manifest, Ref
-from copyhold.apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Blocked, Gone, Problem, Unavailable
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
 from copyhold.apis.values import value_class
-from copyhold.manager.kube.interfaces import Actor, ClusterReader, Pager, Resource
+from copyhold.manager.kube.interfaces import Actor, ClusterReader, Resource
 from copyhold.manager.kube.resources import NAMESPACES
 from copyhold.manager.reconcile.read.denials import Denials
 from copyhold.manager.reconcile.read.index import TargetIndex
-from copyhold.policy.plan.decision import Decision
+from copyhold.manager.reconcile.read.objects import read_metadata
 from copyhold.policy.ssa.ownership import Holding, Live, may_exist, observe
 from copyhold.policy.ssa.payload import Desired
 from copyhold.policy.tenancy import Tenancy, terminating
@@ -143,62 +145,3 @@ class LiveReader:
             if is_candidate and await self.created_by(hold.parent, desired.key):
                 return hold
         return None
-
-
-async def read_metadata(reader: ClusterReader, resource: Resource, key: Key, actor: Actor | None) -> Manifest | None:
-    """Read metadata as the controller, and as the ServiceAccount if the controller is not allowed to."""
-    try:
-        return await reader.get(resource, key.namespace, key.name, metadata=True)
-    except Forbidden:
-        return await reader.get(resource, key.namespace, key.name, metadata=True, actor=actor)
-
-
-async def listed(
-    reader: ClusterReader, resource: Resource, namespace: str, labels: str, actor: Actor | None, *, metadata: bool
-) -> AsyncIterator[Manifest]:
-    """List as the controller, with one page in memory at a time, and as the ServiceAccount if that is not allowed."""
-    try:
-        if isinstance(reader, Pager):
-            async for page in reader.pages(resource, namespace, labels=labels, fields="", metadata=metadata):
-                for item in page.items:
-                    yield item
-            return
-        listing = await reader.list(resource, namespace, labels=labels, metadata=metadata)
-    except Forbidden:
-        listing = await reader.list(resource, namespace, labels=labels, metadata=metadata, actor=actor)
-    for item in listing.items:
-        yield item
-
-
-_resource = lru_cache(maxsize=256)(Resource)  # it is needed several times for each target
-
-
-def resource_of(source: Desired | Record) -> Resource:
-    """The resource of a target, without discovery."""
-    ref: Ref = source.ref
-    return _resource(ref.group, ref.version, ref.kind, source.resource, not source.cluster_scoped)
-
-
-async def current_resource(reader: ClusterReader, resource: Resource) -> Resource:
-    """A recorded resource, in another version if its own is no longer served. Raises Blocked if the kind was removed."""
-    try:
-        await reader.resource(resource.api_version, resource.kind)
-    except Blocked as problem:
-        if problem.reason != Reason.KIND_UNKNOWN:
-            raise
-        return await reader.any_version(resource.group, resource.kind)
-    return resource
-
-
-async def read_parent(reader: ClusterReader, parent: Parent, *, metadata: bool = True) -> Parent | None:
-    """The parent from the API server, by default only its metadata. None if it was deleted or replaced."""
-    resource = await reader.resource(parent.kind.api_version, parent.kind.kind)
-    found = await reader.get(resource, parent.namespace, parent.name, metadata=metadata)
-    if found is None or found["metadata"]["uid"] != parent.uid:
-        return None
-    return Parent(parent.kind, found)
-
-
-def resource_for(decision: Decision) -> Resource:
-    """The resource of a target, from its manifest or else from its record."""
-    return resource_of(decision.source)

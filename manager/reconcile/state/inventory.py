@@ -23,7 +23,7 @@ from copyhold.apis.record import Record
 from copyhold.apis.status_format import CURRENT_FORMAT, FORMAT
 from copyhold.manager.common.pacing import paced
 from copyhold.manager.kube.interfaces import Cluster, Resource
-from copyhold.manager.reconcile.read.live import read_parent
+from copyhold.manager.reconcile.read.objects import read_parent
 from copyhold.manager.reconcile.state.packed import packed
 from copyhold.policy.record_index import RecordIndex
 from copyhold.policy.rollout.progress import is_rolling_out

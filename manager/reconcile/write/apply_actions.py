@@ -9,7 +9,7 @@ from datetime import datetime
 from copyhold.apis.problems import Blocked, Conflict, Stale, Unavailable
 from copyhold.apis.reasons import Reason
 from copyhold.manager.reconcile.read.actors import actor_for
-from copyhold.manager.reconcile.read.live import resource_for
+from copyhold.manager.reconcile.read.resources import resource_for
 from copyhold.manager.reconcile.state.outcome import Outcome, failure_outcome
 from copyhold.manager.reconcile.write.attempts import write
 from copyhold.manager.reconcile.write.options import ExecuteOptions

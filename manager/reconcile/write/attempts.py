@@ -12,7 +12,8 @@ from copyhold.manager.kube.interfaces import Applied, Cluster
 from copyhold.manager.kube.permissions import is_allowed_for
 from copyhold.manager.kube.resources import QUOTAS
 from copyhold.manager.reconcile.read.actors import actor_for
-from copyhold.manager.reconcile.read.live import listed, resource_for
+from copyhold.manager.reconcile.read.objects import list_objects
+from copyhold.manager.reconcile.read.resources import resource_for
 from copyhold.manager.reconcile.write.ssa import patch, prepare, read, repair_ownership, send, try_read
 from copyhold.manager.reconcile.write.transfer import inherit
 from copyhold.policy.kube.quota import fits_instead, may_exceed
@@ -129,7 +130,7 @@ async def _may_create_by_name(cluster: Cluster, owner: Owner, decision: Decision
 
 async def _check_quotas(cluster: Cluster, owner: Owner, decision: Decision, old: Manifest, new: Manifest) -> None:
     """Raise Forbidden unless the new object fits into all quotas. The API server reports only the first exceeded one."""
-    async for quota in listed(cluster, QUOTAS, decision.key.namespace, "", actor_for(owner), metadata=False):
+    async for quota in list_objects(cluster, QUOTAS, decision.key.namespace, "", actor_for(owner), metadata=False):
         if names := may_exceed(quota, decision.source.resource, old, new):
             cause = f"the new object may exceed {', '.join(names)} of ResourceQuota {quota['metadata']['name']}"
             raise QuotaExceeded(

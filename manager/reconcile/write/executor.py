@@ -10,7 +10,8 @@ from copyhold.apis.reasons import Reason
 from copyhold.manager.common.logs import logger
 from copyhold.manager.common.pacing import paced
 from copyhold.manager.reconcile.read.actors import actor_for
-from copyhold.manager.reconcile.read.live import read_metadata, resource_for
+from copyhold.manager.reconcile.read.objects import read_metadata
+from copyhold.manager.reconcile.read.resources import resource_for
 from copyhold.manager.reconcile.state.outcome import Outcome, failure_outcome
 from copyhold.manager.reconcile.write.apply_actions import apply, skip
 from copyhold.manager.reconcile.write.hooks import write_hooks_of

@@ -13,8 +13,8 @@ from copyhold.manager.common.pacing import gathered
 from copyhold.manager.reconcile.context import ReconcileContext
 from copyhold.manager.reconcile.read.actors import actor_for
 from copyhold.manager.reconcile.read.denials import Denials
-from copyhold.manager.reconcile.read.live import resource_of
 from copyhold.manager.reconcile.read.plan_context import PlanContext
+from copyhold.manager.reconcile.read.resources import resource_of
 from copyhold.manager.reconcile.state.outcome import Outcome
 from copyhold.manager.reconcile.state.parent_state import Checked, ParentState
 from copyhold.policy.cel.conditions import uses_now

@@ -12,7 +12,7 @@ from copyhold.manager.reconcile.context import ReconcileContext
 from copyhold.manager.reconcile.plan.contents import OtherContents, recorded_in
 from copyhold.manager.reconcile.plan.dependents import staying_dependents
 from copyhold.manager.reconcile.read.actors import actor_for
-from copyhold.manager.reconcile.read.live import read_parent
+from copyhold.manager.reconcile.read.objects import read_parent
 from copyhold.manager.reconcile.read.plan_context import PlanContext
 from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.manager.reconcile.write.attempts import RecreateGuard

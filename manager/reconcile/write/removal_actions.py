@@ -9,7 +9,8 @@ from copyhold.apis.meta import ORPHANED, Manifest
 from copyhold.apis.problems import Invalid, Stale
 from copyhold.apis.reasons import Reason
 from copyhold.manager.reconcile.read.actors import actor_for, proof_for
-from copyhold.manager.reconcile.read.live import read_metadata, resource_for
+from copyhold.manager.reconcile.read.objects import read_metadata
+from copyhold.manager.reconcile.read.resources import resource_for
 from copyhold.manager.reconcile.state.outcome import Outcome
 from copyhold.manager.reconcile.write.options import ExecuteOptions
 from copyhold.manager.reconcile.write.ssa import (

@@ -7,7 +7,8 @@ from copyhold.apis.meta import Manifest, Ref
 from copyhold.apis.problems import Conflict, Forbidden, Rejected, Stale
 from copyhold.manager.kube.interfaces import Applied, Cluster
 from copyhold.manager.reconcile.read.actors import actor_for, proof_for
-from copyhold.manager.reconcile.read.live import read_metadata, resource_for
+from copyhold.manager.reconcile.read.objects import read_metadata
+from copyhold.manager.reconcile.read.resources import resource_for
 from copyhold.policy.kube.deep_json import encode_json
 from copyhold.policy.plan.apply_body import PreparedApply, to_apply
 from copyhold.policy.plan.decision import Decision, Owner

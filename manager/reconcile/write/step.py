@@ -22,8 +22,9 @@ from copyhold.manager.reconcile.context import ReconcileContext, Result, Wait
 from copyhold.manager.reconcile.interruption import Stopped, never
 from copyhold.manager.reconcile.plan.planner import plan_units
 from copyhold.manager.reconcile.plan.proposal import Proposal
-from copyhold.manager.reconcile.read.live import read_parent, resource_of
+from copyhold.manager.reconcile.read.objects import read_parent
 from copyhold.manager.reconcile.read.plan_context import PlanRequest
+from copyhold.manager.reconcile.read.resources import resource_of
 from copyhold.manager.reconcile.state.outcome import Outcome, unit_of
 from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.manager.reconcile.write.backoff import retry

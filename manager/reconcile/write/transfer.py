@@ -7,7 +7,7 @@ from copyhold.apis.problems import Blocked, Invalid, Rejected
 from copyhold.apis.values import value_class
 from copyhold.manager.kube.interfaces import Cluster
 from copyhold.manager.reconcile.read.actors import actor_for
-from copyhold.manager.reconcile.read.live import resource_for
+from copyhold.manager.reconcile.read.resources import resource_for
 from copyhold.manager.reconcile.write.ssa import (
     check_unchanged,
     dry_run,

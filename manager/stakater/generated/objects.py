@@ -10,7 +10,7 @@ from copyhold.apis.record import Record
 from copyhold.manager.common.pacing import gathered
 from copyhold.manager.kube.interfaces import Resource
 from copyhold.manager.reconcile.read.denials import Denials
-from copyhold.manager.reconcile.read.live import current_resource, resource_of
+from copyhold.manager.reconcile.read.resources import current_resource, resource_of
 from copyhold.manager.reconcile.read.sources import Inputs
 from copyhold.policy.kube.capabilities import ServedKind
 from copyhold.policy.read.denials import rbac_argument

@@ -10,8 +10,8 @@ from copyhold.apis.values import value_class
 from copyhold.manager.reconcile.context import ReconcileContext, Wait
 from copyhold.manager.reconcile.plan.proposal import Proposal
 from copyhold.manager.reconcile.read.denials import Denials
-from copyhold.manager.reconcile.read.live import resource_of
 from copyhold.manager.reconcile.read.plan_context import UnitProblem
+from copyhold.manager.reconcile.read.resources import resource_of
 from copyhold.manager.reconcile.write.ssa import dry_run as ask
 from copyhold.policy.plan.decision import Decision, Verb
 from copyhold.policy.plan.order import Plan

@@ -11,8 +11,8 @@ from copyhold.apis.record import Record
 from copyhold.apis.values import value_class
 from copyhold.manager.kube.interfaces import Actor, Cluster, Resource
 from copyhold.manager.reconcile.context import ReconcileContext
-from copyhold.manager.reconcile.read.live import current_resource, resource_of
 from copyhold.manager.reconcile.read.rendered_instance import RenderedInstance
+from copyhold.manager.reconcile.read.resources import current_resource, resource_of
 from copyhold.manager.reconcile.read.sources import Source
 from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.manager.reconcile.state.recover import recover

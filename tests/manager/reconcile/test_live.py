@@ -13,7 +13,8 @@ from copyhold.apis.reasons import Reason
 from copyhold.manager.kube.interfaces import Actor, ClusterReader, Resource
 from copyhold.manager.kube.resources import NAMESPACES
 from copyhold.manager.reconcile.read.index import TargetIndex
-from copyhold.manager.reconcile.read.live import LiveReader, resource_of
+from copyhold.manager.reconcile.read.live import LiveReader
+from copyhold.manager.reconcile.read.resources import resource_of
 from copyhold.policy.ssa.ownership import observe
 from copyhold.policy.tenancy import Tenancy
 from tests.support.build import MANAGER, ME, OTHER, hold, live, record, stored, want

@@ -23,7 +23,7 @@ from copyhold.manager.reconcile.prune.step import prune, record_choices
 from copyhold.manager.reconcile.prune.subjects import _remove_people
 from copyhold.manager.reconcile.prune.unfinished_bindings import unrendered_bindings
 from copyhold.manager.reconcile.prune.waits import OUTDATED_DELAY
-from copyhold.manager.reconcile.render.desired import Rendering
+from copyhold.manager.reconcile.render.rendering import Rendering
 from copyhold.manager.reconcile.state.parent_state import WHOLE
 from copyhold.policy.account import Accounts
 from copyhold.policy.plan.decide import decide

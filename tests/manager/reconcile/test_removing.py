@@ -10,7 +10,7 @@ from copyhold.apis.meta import LISTS_PREFIX, ORPHANED, OVERRIDDEN_PREFIX, PARENT
 from copyhold.apis.problems import Blocked, Forbidden, Invalid, QuotaExceeded, Rejected, Stale
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import PendingChange
-from copyhold.manager.reconcile.read.live import resource_of
+from copyhold.manager.reconcile.read.resources import resource_of
 from copyhold.manager.reconcile.state.outcome import Outcome
 from copyhold.manager.reconcile.write.apply_actions import _undo
 from copyhold.manager.reconcile.write.attempts import _resolve_rejection

@@ -10,7 +10,7 @@ from copyhold.apis.problems import Invalid
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED
 from copyhold.manager.reconcile.plan.unresolved import is_certainly_unwanted, with_sharers
-from copyhold.manager.reconcile.render.desired import Rendering
+from copyhold.manager.reconcile.render.rendering import Rendering
 from copyhold.policy.record_index import RecordIndex
 from copyhold.policy.render.duplicates import distinct
 from copyhold.policy.render.items import without_rivals

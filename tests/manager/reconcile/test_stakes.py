@@ -18,7 +18,7 @@ from copyhold.manager.reconcile.prune.evidence import gather, pass_gates
 from copyhold.manager.reconcile.prune.step import prune
 from copyhold.manager.reconcile.prune.waits import poll_removals
 from copyhold.manager.reconcile.read.bindings import FEW_BINDINGS, read_subjects
-from copyhold.manager.reconcile.read.live import resource_of
+from copyhold.manager.reconcile.read.resources import resource_of
 from copyhold.manager.reconcile.write.options import ExecuteOptions
 from copyhold.manager.reconcile.write.removal_actions import orphan
 from copyhold.policy.plan.decision import Decision, Verb

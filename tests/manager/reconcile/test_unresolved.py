@@ -10,7 +10,7 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED, Sharer
 from copyhold.manager.reconcile.plan.unresolved import is_certainly_unwanted, unresolved_shared, with_sharers
 from copyhold.manager.reconcile.read.plan_context import UnitProblem
-from copyhold.manager.reconcile.render.desired import Rendering
+from copyhold.manager.reconcile.render.rendering import Rendering
 from copyhold.policy.record_index import RecordIndex
 from tests.support.build import record, want
 from tests.support.policy.tenancy import intent

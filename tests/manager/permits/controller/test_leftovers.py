@@ -15,7 +15,7 @@ from copyhold.apis.problems import Stale, Unavailable
 from copyhold.manager.kube.interfaces import Event
 from copyhold.manager.permits.controller import leftovers
 from copyhold.manager.permits.controller.leftovers import LEFTOVERS, RBAC_KINDS, RETRY_DELAY, REVIEW_PERIOD, LeftoverLoop
-from copyhold.manager.reconcile.read.live import resource_of
+from copyhold.manager.reconcile.read.resources import resource_of
 from copyhold.policy.account import Accounts
 from copyhold.policy.kube.velero import RESTORE_LABEL
 from copyhold.policy.permits.status.schedule import standby_delay

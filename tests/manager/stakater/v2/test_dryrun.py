@@ -13,8 +13,8 @@ from copyhold.apis.reasons import Reason
 from copyhold.manager.kube.interfaces import Applied, Cluster
 from copyhold.manager.reconcile.context import Clock, ReconcileContext, Wait
 from copyhold.manager.reconcile.plan.proposal import Proposal
-from copyhold.manager.reconcile.read.live import resource_of
 from copyhold.manager.reconcile.read.plan_context import UnitProblem
+from copyhold.manager.reconcile.read.resources import resource_of
 from copyhold.manager.stakater.v2.dryrun import DryRunVerdict, dry_run
 from copyhold.policy.plan.decide import decide
 from copyhold.policy.plan.decision import Decision, Verb
