@@ -33,7 +33,7 @@ from copyhold.manager.reconcile.hooks import Hooks
 from copyhold.manager.reconcile.prune.all_targets import prune_all
 from copyhold.manager.reconcile.read.plan_context import PlanContext
 from copyhold.manager.reconcile.reconciler import reconcile
-from copyhold.manager.reconcile.report.status import StatusInput
+from copyhold.manager.reconcile.report.status_input import StatusInput
 from copyhold.manager.reconcile.state.inventory import Inventory
 from copyhold.manager.reconcile.state.outcome import Outcome
 from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState

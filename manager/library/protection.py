@@ -10,7 +10,7 @@ from copyhold.manager.admission.policies import API_VERSION, BINDING, POLICY
 from copyhold.manager.admission.protection import NAME
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.kube.interfaces import Actor
-from copyhold.manager.reconcile.state import inventory
+from copyhold.manager.reconcile.state import target_records
 from copyhold.manager.transport.endpoint import As
 
 _IGNORED = "policy.protect has no effect, because {}, or set protect=False"
@@ -63,7 +63,7 @@ async def for_pruning(cluster: ApiCluster, identity: Identity, uid: str, owner_p
 async def is_installed(cluster: ApiCluster) -> bool:
     """Whether the cluster serves Copyhold's CRDs. Every user may read that from discovery."""
     try:
-        await cluster.resource(inventory.API_VERSION, inventory.KIND)
+        await cluster.resource(target_records.API_VERSION, target_records.KIND)
     except Blocked:
         return False
     return True

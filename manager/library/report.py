@@ -10,7 +10,9 @@ from copyhold.apis.problems import Blocked, Invalid
 from copyhold.apis.reasons import AUTHOR, Reason
 from copyhold.apis.record import Record
 from copyhold.manager.reconcile.context import Result
-from copyhold.manager.reconcile.report.status import StatusInput, conditions, listing
+from copyhold.manager.reconcile.report.causes import listing
+from copyhold.manager.reconcile.report.conditions import conditions
+from copyhold.manager.reconcile.report.status_input import StatusInput
 from copyhold.policy.kube.timestamps import parse_time
 from copyhold.policy.owner_status import ready_in
 from copyhold.policy.write.backoff import backoff

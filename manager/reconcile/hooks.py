@@ -6,7 +6,8 @@ from copyhold.apis.meta import Manifest
 from copyhold.apis.values import value_class
 from copyhold.manager.reconcile.context import ReconcileContext, Result
 from copyhold.manager.reconcile.prune.all_targets import prune_all
-from copyhold.manager.reconcile.report.status import StatusInput, report
+from copyhold.manager.reconcile.report.status import report
+from copyhold.manager.reconcile.report.status_input import StatusInput
 from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.manager.reconcile.write.step import Save
 

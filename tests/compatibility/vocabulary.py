@@ -19,7 +19,7 @@ from tests.compatibility.surface import flags
 
 REASONS = {
     "common": ("apis/reasons.py",),
-    "parent": ("manager/reconcile/report/status.py", "policy/rollout/progress.py"),
+    "parent": ("manager/reconcile/report/conditions.py", "manager/reconcile/report/ready.py", "policy/rollout/progress.py"),
     "plan": ("policy/plan/decision.py", "manager/client/planner/plan_report.py"),
     "permit": (
         "policy/permits/status/reasons.py",

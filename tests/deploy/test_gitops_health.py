@@ -16,7 +16,8 @@ from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Blocked, Invalid
 from copyhold.apis.reasons import Reason
 from copyhold.manager.permits.controller.template_status import template_status
-from copyhold.manager.reconcile.report.status import StatusInput, report
+from copyhold.manager.reconcile.report.status import report
+from copyhold.manager.reconcile.report.status_input import StatusInput
 from copyhold.policy import cel
 from copyhold.policy.cel import types
 from copyhold.policy.permits.status.conditions import enter_phase

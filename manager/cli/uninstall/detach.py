@@ -23,7 +23,7 @@ from copyhold.manager.cli.uninstall.steps import (
 )
 from copyhold.manager.client.leftovers.unlock import Administrator
 from copyhold.manager.kube.client import ApiCluster
-from copyhold.manager.reconcile.state.inventory import API_VERSION, KIND, RECORD_OF
+from copyhold.manager.reconcile.state.target_records import API_VERSION, KIND, RECORD_OF
 from copyhold.manager.stakater.cleanup import unhold
 
 

@@ -35,9 +35,10 @@ from copyhold.manager.kube.finalizers import set_finalizers
 from copyhold.manager.kube.interfaces import Resource
 from copyhold.manager.kube.resources import DEPLOYMENTS, LEASES, RBAC_RESOURCES
 from copyhold.manager.reconcile.read.resources import resource_of
-from copyhold.manager.reconcile.state.inventory import API_VERSION, KIND, RECORD_OF, Inventory, drop_shard
+from copyhold.manager.reconcile.state.inventory import Inventory
 from copyhold.manager.reconcile.state.leftovers import is_of_library
 from copyhold.manager.reconcile.state.recover import recover
+from copyhold.manager.reconcile.state.target_records import API_VERSION, KIND, RECORD_OF, drop_shard
 from copyhold.manager.stakater.cleanup import unhold
 from copyhold.manager.stakater.handover import hand_over
 from copyhold.policy.permits.lifecycle.controller_steps import kept_after_deletion

@@ -13,9 +13,14 @@ def emit_ready_event(ctx: ReconcileContext, state: ParentState, status: Manifest
     """
     ready = next(condition for condition in status["conditions"] if condition["type"] == "Ready")
     is_ready = ready["status"] == "True"
-    stays_ready = is_ready and state.ready[0] == "True" and state.is_fully_reconciled
-    if ready["status"] == "Unknown" or not state.note_ready(ready["status"], ready["message"]) or stays_ready:
+    was_ready = state.ready[0] == "True"
+    stays_ready = is_ready and was_ready and state.is_fully_reconciled
+    if ready["status"] == "Unknown":
         return False
+    has_changed = state.note_ready(ready["status"], ready["message"])
+    if not has_changed or stays_ready:
+        return False
+
     reason = success if is_ready and success else Reason(ready["reason"])
     ctx.observer.event(state.parent, "Normal" if is_ready else "Warning", reason, ready["message"])
     return True

@@ -1,22 +1,27 @@
-"""Builds `status.failures`, which has the subject, the cause and the remedy of each failure in Ready and PruneBlocked."""
+"""Builds `status.failures`, which has the subject, the cause and the remedy of each failure in Ready and PruneBlocked.
+
+An entry has the same facts as the message of the condition, but in separate fields, so that a client need not parse text.
+A headline such as "Failed to prune {}" is a template, in which `of_targets` names the targets that have the same cause.
+"""
 
 from collections.abc import Collection, Iterable, Iterator
-from itertools import chain, islice
+from itertools import islice
 
 from copyhold.apis.advice import remedy_of
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import Manifest
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
-from copyhold.manager.reconcile.report.status import (
+from copyhold.manager.reconcile.read.plan_context import UnitProblem
+from copyhold.manager.reconcile.report.causes import (
     MAX_FAILED_UNITS,
     MAX_LISTED_FAILURES,
-    StatusInput,
     failed_records,
     halted_part,
     kept_outside,
     unhealthy_records,
 )
+from copyhold.manager.reconcile.report.status_input import StatusInput
 from copyhold.policy.kube.conditions import ready_of
 from copyhold.policy.prune.confirmations import HOW_TO_KEEP
 from copyhold.policy.record_index import indexed
@@ -35,9 +40,16 @@ from copyhold.policy.rollout.workloads import pod_remedy
 from copyhold.policy.wording.causes import located
 from copyhold.policy.wording.lists import counted, some
 
+_CONFIRMATIONS = (
+    (Reason.CONFIRMATION_PENDING, "deletion", f"confirm it, and lose any data in the targets; {HOW_TO_KEEP}"),
+    (Reason.RECREATE_BLOCKED, "replacement", "revert the change, or confirm it, and lose any data in the targets"),
+    (Reason.PRUNE_BLOCKED, "removal", "review the removals, and then confirm them or revert the change"),
+)
+"""For each reason of a target that waits for a confirmation: the noun for the headline, and the remedy."""
+
 
 def has_failures_field(parent: Parent) -> bool:
-    """Only the two tenant resource kinds have the field."""
+    """Whether the status has `failures`. Only TenantResources and GlobalTenantResources have it."""
     return parent.traits.is_resource
 
 
@@ -51,11 +63,13 @@ def failures_field(facts: StatusInput, status: Manifest) -> Manifest:
     if not has_failures_field(facts.parent):
         return {}
     found = [*_of_ready(facts, ready_of(status).get("reason", "")), *islice(_of_confirmations(facts), MAX_LISTED_FAILURES)]
-    return {FIELD: [each.stored() for each in found]} if found else {}
+    return {FIELD: [failure.stored() for failure in found]} if found else {}
 
 
 def _of_ready(facts: StatusInput, reason: str) -> list[Failure]:
-    known_remedies = [each.remedy for each in failures_in(facts.parent.status)]
+    """The failures behind a Ready condition with this reason."""
+    # The inventory stores no remedies, so after a restart only the last status has them.
+    known_remedies = [failure.remedy for failure in failures_in(facts.parent.status)]
     if (parent_problem := facts.parent_problem) is not None:
         unpruned = of_targets("Failed to prune {}", _without_unconfirmed(kept_outside(facts)), known_remedies)
         return [blocked(facts.parent, parent_problem.reason, str(parent_problem), parent_problem.remedy), *_truncated(unpruned)]
@@ -75,13 +89,9 @@ def _of_confirmations(facts: StatusInput) -> Iterator[Failure]:
     records = indexed(facts.records)
     # The delete budget's own remedy is removed from the cause, because the remedy below replaces it.
     to_strip = [remedy_of(message) for reason, message in facts.warnings if reason == Reason.PRUNE_BLOCKED]
-    for reason, noun, remedy in (
-        (Reason.CONFIRMATION_PENDING, "deletion", f"confirm it, and lose any data in the targets; {HOW_TO_KEEP}"),
-        (Reason.RECREATE_BLOCKED, "replacement", "revert the change, or confirm it, and lose any data in the targets"),
-        (Reason.PRUNE_BLOCKED, "removal", "review the removals, and then confirm them or revert the change"),
-    ):
+    for reason, noun, remedy in _CONFIRMATIONS:
         waiting = of_targets(f"The {noun} of {{}} needs a confirmation", records.with_reason(reason), to_strip)
-        yield from (each._replace(remedy=remedy) for each in waiting)
+        yield from (failure._replace(remedy=remedy) for failure in waiting)
 
 
 def _of_halt(facts: StatusInput, rollout: Progress) -> Failure:
@@ -93,25 +103,29 @@ def _of_halt(facts: StatusInput, rollout: Progress) -> Failure:
 
 
 def _truncated(failures: Iterator[Failure]) -> list[Failure]:
+    """The first few failures, and one entry that counts the others."""
     found = list(failures)
     rest = len(found) - MAX_LISTED_FAILURES
     return found if rest <= 0 else [*found[:MAX_LISTED_FAILURES], Failure(f"Not listed: {counted(rest, 'other cause')}")]
 
 
 def _causes(facts: StatusInput, known_remedies: Collection[str]) -> Iterator[Failure]:
+    """The failures of rendering, pruning, applying and health. Rendering and health do not matter to a deleted parent."""
     is_pruning_all = bool(facts.parent.deleting and facts.records)
-    unrendered = (
-        RenderingFailure(each.item or each.unit, each.unit, each.problem.reason, text, each.problem.remedy)
-        for each in (() if is_pruning_all else facts.problems)
-        for text in (located(each.source, str(each.problem)),)
-    )
-    pruning, applying = map(_without_unconfirmed, failed_records(facts))
-    yield from of_rendering(unrendered, facts.noun)
-    yield from chain(
-        of_targets("Failed to prune {}", pruning, known_remedies), of_targets("Failed to apply {}", applying, known_remedies)
-    )
+    if not is_pruning_all:
+        yield from of_rendering(map(_rendering_failure, facts.problems), facts.noun)
+
+    unpruned, unapplied = failed_records(facts)
+    yield from of_targets("Failed to prune {}", _without_unconfirmed(unpruned), known_remedies)
+    yield from of_targets("Failed to apply {}", _without_unconfirmed(unapplied), known_remedies)
     if is_pruning_all:
         return
+
     headlines = "The health check of {} has failed", "The health check of {} has exceeded spec.rollout.timeout"
     for headline, records in zip(headlines, unhealthy_records(facts), strict=True):
         yield from of_targets(headline, records, known_remedies, lambda record: pod_remedy(record.key))
+
+
+def _rendering_failure(found: UnitProblem) -> RenderingFailure:
+    message = located(found.source, str(found.problem))
+    return RenderingFailure(found.item or found.unit, found.unit, found.problem.reason, message, found.problem.remedy)

@@ -8,9 +8,12 @@ from copyhold.apis.meta import Key, Manifest
 from copyhold.apis.problems import Invalid, Problem
 from copyhold.apis.reasons import Reason
 from copyhold.manager.reconcile.context import ReconcileContext
+from copyhold.manager.reconcile.read.plan_context import PlanContext
+from copyhold.manager.reconcile.report.causes import listing
 from copyhold.manager.reconcile.report.events import emit_ready_event
 from copyhold.manager.reconcile.report.failures import failures_field
-from copyhold.manager.reconcile.report.status import StatusInput, is_waiting, listing
+from copyhold.manager.reconcile.report.ready import is_waiting
+from copyhold.manager.reconcile.report.status_input import StatusInput
 from copyhold.manager.reconcile.rollout.waves import progress_of
 from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.policy.account import exposure
@@ -67,38 +70,35 @@ async def save_status(
         rollout=progress_of(state),
         rollout_hints=state.rollout.survey.fleet.hints if state.rollout else (),
     )
+
     status = build(facts)
     status |= failures_field(facts, status)
     if not working:  # a target that is still being applied has not failed
         state.note_tolerated(status)
     await state.save(status, keep_generation=True)
+
     emit_ready_event(ctx, state, status)
-    if is_waiting(facts) and status["conditions"][0]["status"] == "Unknown":
+    ready = status["conditions"][0]
+    if is_waiting(facts) and ready["status"] == "Unknown":
         state.note_ready("Unknown", "")  # a wait can be long, so the metrics must not keep showing Ready
 
 
 def _warnings(ctx: ReconcileContext, state: ParentState) -> tuple[tuple[Reason, str], ...]:
     """The additional conditions that warn without failing the parent."""
+    found = []
     # If the last plan could not decide about the blocked targets, only their records have the message.
-    blocked = next(state.records.with_reason(Reason.PRUNE_BLOCKED), None)
-    found = [(Reason.PRUNE_BLOCKED, state.last_plan.budget_message or blocked.message)] if blocked else []
+    if blocked := next(state.records.with_reason(Reason.PRUNE_BLOCKED), None):
+        found.append((Reason.PRUNE_BLOCKED, state.last_plan.budget_message or blocked.message))
     if state.revocations:
         found.append((Reason.REVOCATION_PENDING, describe_revocations(state.revocations)))
     if left_out := state.last_plan.hints.left_out:
         found.append((Reason.NAMESPACES_LEFT_OUT, listing(left_out)))
     if missing := missing_source_hints(chain.from_iterable(state.last_plan.findings.values())):
         found.append((Reason.SOURCE_MISSING, listing(missing)))
+
     plan_ctx = ctx.scheduler.plan_context(state.parent)
     with suppress(Invalid):  # Ready reports it, and only an edit corrects it
-        if closed := skipped_named_namespaces(state.parent, state.records.units):
-            message = (
-                f"as before the upgrade, nothing is applied to {', '.join(sorted(closed))}: the next edit of spec applies it"
-            )
-            found.append((Reason.CLOSED_SINCE_UPGRADE, f"{message}, unless you add these names to namespaceNames.exclude"))
-        instance = state.parent.intent() if state.parent.template else None
-        if instance and (later := skipped_selected_namespaces(instance, plan_ctx.tenancy, plan_ctx.reserved)):
-            message = f"as before the upgrade, nothing is applied to {some(later)}: the next edit of spec applies it"
-            found.append((Reason.CLOSED_SINCE_UPGRADE, f"{message}, unless spec.selector excludes these namespaces"))
+        found.extend((Reason.CLOSED_SINCE_UPGRADE, message) for message in _skipped_since_upgrade(state, plan_ctx))
     if exposed := exposure(state.parent, plan_ctx.tenancy.owner, plan_ctx.accounts):
         found.append((Reason.ACCOUNT_EXPOSED, exposed))
     if roles := plan_ctx.deleted_roles(state.parent):
@@ -106,10 +106,24 @@ def _warnings(ctx: ReconcileContext, state: ParentState) -> tuple[tuple[Reason, 
     return (*found, *_watch_warnings(ctx, state))
 
 
+def _skipped_since_upgrade(state: ParentState, plan_ctx: PlanContext) -> Iterator[str]:
+    """The messages about namespaces that were skipped before an upgrade, and that stay skipped until the spec is edited."""
+    if named := skipped_named_namespaces(state.parent, state.records.units):
+        message = f"as before the upgrade, nothing is applied to {', '.join(sorted(named))}: the next edit of spec applies it"
+        yield f"{message}, unless you add these names to namespaceNames.exclude"
+
+    if not state.parent.template:  # only a Template instance has `spec.selector`
+        return
+    if selected := skipped_selected_namespaces(state.parent.intent(), plan_ctx.tenancy, plan_ctx.reserved):
+        message = f"as before the upgrade, nothing is applied to {some(selected)}: the next edit of spec applies it"
+        yield f"{message}, unless spec.selector excludes these namespaces"
+
+
 def _watch_warnings(ctx: ReconcileContext, state: ParentState) -> Iterator[tuple[Reason, str]]:
+    """The conditions about sources and targets whose changes the controller does not see, because it may not watch them."""
     argument = state.parent.argument
-    titles = set(ctx.scheduler.unwatched_sources(state.last_plan.sources))
-    sources = [source for source in state.last_plan.sources if str(source) in titles] if titles else []
+    unwatched = set(ctx.scheduler.unwatched_sources(state.last_plan.sources))
+    sources = [source for source in state.last_plan.sources if str(source) in unwatched] if unwatched else []
     polled = [
         PolledSource(str(source), (source.resource.group, source.resource.plural) == SECRETS, bool(source.name))
         for source in sources

@@ -1,47 +1,48 @@
-"""Plugs `spec.rollout` into a reconcile: starts a rollout, withholds the changes of waiting units, and starts the next wave."""
+"""Plugs `spec.rollout` into a reconcile: starts a rollout, withholds the changes of waiting units, and starts the next wave.
+
+A reconcile calls these methods of `Waves` in order:
+
+    resume      add the units of a wave that the last reconcile has saved
+    start       in a full reconcile: survey all units, and begin or continue a rollout, which `store` saves
+    accept      after each plan: update the survey, so that `withhold` can drop the writes that must wait
+    report      judge the current wave, and save the next one
+
+`forecast` and `pace_access` serve the search for withdrawn access, which also runs outside these steps.
+"""
 
 from collections.abc import Callable
 from dataclasses import replace
-from datetime import datetime
 
 from copyhold.apis.intent import Intent, Rollout
-from copyhold.apis.meta import Key
-from copyhold.apis.problems import Problem, Unavailable
+from copyhold.apis.problems import Unavailable
 from copyhold.apis.reasons import Reason
-from copyhold.apis.record import SHARED, Record
 from copyhold.manager.common.pacing import paced
 from copyhold.manager.reconcile.context import ReconcileContext, Result
-from copyhold.manager.reconcile.plan.decisions import owner_of
 from copyhold.manager.reconcile.plan.planner import plan_units
 from copyhold.manager.reconcile.plan.proposal import Proposal
 from copyhold.manager.reconcile.plan.survey import Survey, item_and_copy_failures, target_and_group_failures
 from copyhold.manager.reconcile.read.plan_context import NO_UNIT, PlanRequest, UnitProblem
 from copyhold.manager.reconcile.read.sources import Reads
+from copyhold.manager.reconcile.rollout.evidence import SOON, health_polls, read_health_again, render_problems, wave_evidence
 from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState, RolloutState
 from copyhold.manager.reconcile.write.backoff import retry
-from copyhold.manager.reconcile.write.health import POLL_PERIOD, HealthChecks
-from copyhold.manager.reconcile.write.restarts import Restarts
 from copyhold.manager.reconcile.write.step import Save
 from copyhold.policy.agenda.batching import forecast_size
-from copyhold.policy.kube.timestamps import parse_time
 from copyhold.policy.plan.changes import with_record
 from copyhold.policy.plan.decision import Decision
 from copyhold.policy.plan.order import Plan
 from copyhold.policy.plan.postponing.restore import is_restored
-from copyhold.policy.rollout.advance import Evidence, advance, ends_wave, next_check, time_left, with_joined
+from copyhold.policy.rollout.advance import advance, ends_wave, next_check, time_left, with_joined
 from copyhold.policy.rollout.baseline import with_baseline, with_unit_baselines, without_baseline
 from copyhold.policy.rollout.blocked import AccessWaves
 from copyhold.policy.rollout.history import with_cause, with_result
 from copyhold.policy.rollout.items import ignore_list, is_on_ignore_list
 from copyhold.policy.rollout.messages import events, wave_event
-from copyhold.policy.rollout.progress import Phase, Progress, Requests, WaitingFor
+from copyhold.policy.rollout.progress import Phase, Progress, Requests
 from copyhold.policy.rollout.revision import begin, is_deferred, is_starving
-from copyhold.policy.rollout.targets import Slot, Waiting, affects_wave, is_withdrawn_in_waves, pending_record, unready_units
+from copyhold.policy.rollout.targets import Slot, Waiting, is_withdrawn_in_waves, pending_record
 from copyhold.policy.rollout.waves import Fleet
 from copyhold.policy.tenancy import select
-
-SOON = 1.0
-"""The minimum seconds between two reads of a target. A unit is also read once more this long before its timeout."""
 
 
 class Waves:
@@ -50,12 +51,12 @@ class Waves:
     def __init__(self, ctx: ReconcileContext, state: ParentState) -> None:
         self._ctx = ctx
         self._state = state
-        self.reads = Reads()
-        self._requests = Requests.of(state.parent.annotations)
-        self._withheld_creates: set[Slot] = set()
-        self._waiting: Waiting | None = None
+        self.reads = Reads()  # the sources as the survey has read them, which the batches use too
+        self._requests = Requests.of(state.parent.annotations)  # what the user asks of the rollout
+        self._withheld_creates: set[Slot] = set()  # the new targets that wait for a wave
+        self._waiting: Waiting | None = None  # tests whether a decision waits
         self._forecast: tuple[Progress, Fleet] | None = None
-        self._had_no_rollout = False  # in its status, so the parent is new or restored
+        self._had_no_rollout = False  # the status had none, so the parent is new or restored
 
     async def resume(self, units: frozenset[str] | None) -> frozenset[str] | None:
         """The requested units, the units of a wave that has just started, and the units that are about to time out.
@@ -66,6 +67,7 @@ class Waves:
             return units
         await self._state.inventory.confirm()
         rollout.progress = progress = Progress.of(self._state.inventory.status)
+        # A superseded rollout goes on with the sources that it has kept, although they have changed since.
         self.reads = dict(rollout.survey.kept_reads) if progress.backlog.superseded else {}
         left = time_left(progress.health, rollout.survey.fleet.spec, self._ctx.clock.now())
         late = (unit for unit, seconds in left.items() if seconds <= SOON)
@@ -83,27 +85,25 @@ class Waves:
             await self._update_baselines(stored, Progress())
             return
 
+        # 1. Choose the failures that must not halt the rollout, because they are older than it.
         continued_survey = None
         problems = list(state.last_plan.all_problems())
         if stored.phase is Phase.COMPLETE:
-            stored = _with_ignore_list(
-                stored, stored.items.ignore_list or ignore_list(item_and_copy_failures(problems, state.records))
-            )
+            ignored = stored.items.ignore_list or ignore_list(item_and_copy_failures(problems, state.records))
+            stored = _with_ignore_list(stored, ignored)
         elif previous and previous.is_of(intent):
             continued_survey = previous
-        elif previous:
-            # The spec was edited during the rollout. Items that work again leave the ignore list, so that they can halt it.
-            failing = item_and_copy_failures(problems, state.records) + target_and_group_failures(
-                problems, state.records.failed.values()
-            )
-            still_failing = [(unit, name) for unit, name in failing if is_on_ignore_list(stored.items.ignore_list, name)]
-            stored = _with_ignore_list(stored, ignore_list(still_failing))
+        elif previous:  # the spec was edited during the rollout
+            stored = _with_ignore_list(stored, _still_failing(stored, problems, state))
         self._had_no_rollout = self._had_no_rollout or not stored.digests.revision
+
+        # 2. Survey all units. The revision identifies what the rollout distributes.
         survey = await self._survey(intent, intent.rollout, self.reads, stored, continued_survey)
-        superseded = False
         revision = survey.revision(stored, previous)
+
+        # 3. If a source changes too often for the last units to be reached, continue with its previous content.
+        superseded = False
         kept_reads = previous.kept_reads if previous else {}
-        # A source changes too often for the last units to be reached, so the rollout continues with its previous content.
         if kept_reads and is_deferred(stored, revision, self._requests):
             reads = dict(kept_reads)
             earlier_survey = await self._survey(intent, intent.rollout, reads, stored, continued_survey)
@@ -114,6 +114,7 @@ class Waves:
                 self.reads = reads
                 superseded = True
 
+        # 4. Begin a rollout for a new revision, or continue the stored one.
         if stored.phase is Phase.COMPLETE:
             survey.ignore(survey.ignore_list_for(problems, state.records))
         withdrawn = survey.withdrawn(stored)
@@ -121,12 +122,14 @@ class Waves:
         progress = survey.with_blocked_changes(begin(stored, survey.fleet, revision, self._requests, superseded=superseded))
         progress = survey.with_halt(progress, state.records, survey.problems)  # release 0.2.0 stored only the phase
         progress = with_cause(stored, progress, survey.sources, state.parent.generation, self._ctx.clock.now())
+
+        # 5. Record the baselines: what the targets and the units had before the rollout.
         await self._update_baselines(stored, progress)
-        unit_baselines = with_unit_baselines(
-            progress.digests.unit_baselines, {record.unit for record in withdrawn}, state.records
-        )
+        units_with_removals = {record.unit for record in withdrawn}
+        unit_baselines = with_unit_baselines(progress.digests.unit_baselines, units_with_removals, state.records)
         progress = replace(progress, digests=replace(progress.digests, unit_baselines=unit_baselines), items=survey.items)
-        if is_starving(progress, self._requests):
+
+        if is_starving(progress, self._requests):  # step 3 of the next reconcile needs the present sources
             survey.kept_reads = {source: self.reads[source] for source in survey.shared_sources}
         state.rollout = RolloutState(progress, survey)
 
@@ -153,11 +156,9 @@ class Waves:
             # A blocked parent stores no rollout, and a unit whose withdrawn bindings it has removed no longer looks outdated.
             # Only the first wave of all units counts as started, or each forecast would begin one wave later.
             first = next(survey.fleet.waves(survey.fleet.units, frozenset(), frozenset()), frozenset())
-            backlog = replace(progress.backlog, pending=progress.pending | (progress.due - first))
-            progress = replace(progress, backlog=backlog)
+            progress = _with_pending(progress, progress.pending | (progress.due - first))
         if access := self._state.access_waves:
-            backlog = replace(progress.backlog, pending=progress.pending - access.started_in(progress))
-            progress = replace(progress, backlog=backlog)
+            progress = _with_pending(progress, progress.pending - access.started_in(progress))
         self._forecast = (progress, survey.fleet)
 
         plan_ctx = self._ctx.scheduler.plan_context(self._state.parent)
@@ -201,6 +202,7 @@ class Waves:
     async def _survey(
         self, intent: Intent, spec: Rollout, reads: Reads, stored: Progress, previous: Survey | None = None
     ) -> Survey:
+        """Plan all units in batches, without writing. Raises the problems that block the parent, and Unavailable."""
         ctx = self._ctx
         state = self._state
         survey = Survey(intent, spec, stored.items, previous)
@@ -219,9 +221,9 @@ class Waves:
 
     async def pin_inputs(self, proposal: Proposal) -> bool:
         """Whether the plan is made from the inputs that the rollout distributes. See `Survey.pin_inputs`."""
-        return self._state.rollout is None or await self._state.rollout.survey.pin_inputs(
-            self._state.parent, proposal, self.reads
-        )
+        if (rollout := self._state.rollout) is None:
+            return True
+        return await rollout.survey.pin_inputs(self._state.parent, proposal, self.reads)
 
     def accept(self, proposal: Proposal, units: frozenset[str] | None) -> None:
         """Update the rollout with the units that join, leave or change."""
@@ -272,20 +274,22 @@ class Waves:
             await save()
             return result
 
+        # 1. Judge the current wave. Before it ends, read its targets again, and judge it once more.
         survey = rollout.survey
         before = rollout.progress
         if before.halt:
             before = with_joined(before, survey.fleet.units.intersection(slot.unit for slot in self._withheld_creates))
-        evidence = self._evidence(rollout)
+        evidence = wave_evidence(state, rollout)
         after = advance(before, survey.fleet, evidence, self._requests, ctx.clock.now())
         if ends_wave(before, after):
-            failures = await self._read_again(before, result)
+            failures = await read_health_again(ctx, state, before, result)
             for unit, problem in failures.items():
                 result.merge(retry(state, unit, [problem]))
-            evidence = replace(self._evidence(rollout), unread=bool(failures))
+            evidence = replace(wave_evidence(state, rollout), unread=bool(failures))
             after = advance(before, survey.fleet, evidence, self._requests, ctx.clock.now())
 
-        problems = ((failure.unit, failure.group.path) for failure in self._problems(rollout))
+        # 2. Save the progress, and only then announce it.
+        problems = ((failure.unit, failure.group.path) for failure in render_problems(state, rollout))
         after = with_result(survey.with_halt(after, state.records, problems), ctx.clock.now())
         after = replace(after, items=survey.items)
         if after.phase is Phase.COMPLETE:
@@ -296,85 +300,30 @@ class Waves:
         for event in events(before, after, self._requests, state.parent):
             ctx.observer.event(state.parent, *event)
 
+        # 3. Drop what is no longer needed, and schedule the next reconcile.
         if after.phase is Phase.COMPLETE:
             survey.finish()
         if not is_starving(after, self._requests):
             survey.kept_reads = {}
-            result.requeue_after(WHOLE, 0.0 if before.backlog.superseded else None)
+            if before.backlog.superseded:  # the newer content of the sources no longer has to wait
+                result.requeue_after(WHOLE, 0.0)
 
         may_be_restoring = self._had_no_rollout and bool(self._withheld_creates)
         if may_be_restoring and after.pending:
             result.requeue_after(WHOLE, SOON)  # before their kind is watched, restored targets look absent
         result.requeue_after(NO_UNIT, next_check(after, survey.fleet.spec, evidence, ctx.clock.now()))
-        result.merge(self._polls(after, evidence, ctx.clock.now()))
-        return result
-
-    def _problems(self, rollout: RolloutState) -> list[UnitProblem]:
-        """The render problems that affect the rollout. The problem of a pending unit is ignored until its wave starts."""
-        waiting = rollout.progress.pending
-        return [
-            failure
-            for failure in self._state.last_plan.all_problems()
-            if not rollout.survey.is_immediate(failure.group.path)
-            and rollout.survey.can_halt(failure, self._state.records.parts)
-            and not _failed_before(rollout, failure)
-            and (failure.unit not in waiting or failure.unit in rollout.progress.failures)
-        ]
-
-    def _evidence(self, rollout: RolloutState) -> Evidence:
-        state = self._state
-        progress = rollout.progress
-
-        def is_outdated(key: Key) -> bool:
-            return key in state.health and state.health[key].outdated
-
-        def may_recover(record: Record) -> bool:
-            return record.unit in progress.health.recovering or is_outdated(record.key)
-
-        problems = ((failure.unit, failure.problem.reason) for failure in self._problems(rollout))
-        leaving = state.leaving
-        cannot_prune = {failure.unit for failure in state.last_plan.all_problems() if _failed_before(rollout, failure)}
-
-        def is_ignored(record: Record) -> bool:
-            if rollout.survey.current_groups.restarts_without_wait(record):
-                return True
-            is_left_over = record.unit in cannot_prune and not rollout.survey.is_rendered(record)
-            return is_left_over or _failed_before(rollout, record) or rollout.survey.is_ignored(record, leaving)
-
-        unready = unready_units(state.records, leaving, problems, state.retries.unwanted.keys(), may_recover, is_ignored)
-        current = progress.position.current
-        if not state.health or not current:
-            return Evidence(unready)
-
-        outdated = (state.records[key] for key in state.records.of((*current, SHARED)) if is_outdated(key))
-        applies = sorted((record.last_apply, record.unit) for record in outdated if affects_wave(record) and record.last_apply)
-        return Evidence(unready, {unit: parse_time(time) for time, unit in applies})
-
-    async def _read_again(self, progress: Progress, result: Result) -> dict[str, Problem]:
-        """Read the health of the current wave again. For the earlier waves, a watch is enough. Returns the problems by unit."""
-        state = self._state
-        checks = HealthChecks(self._ctx, state, owner_of(state.parent, state.last_plan.identity))
-        checks.repeat(state.records.of((*progress.position.current, SHARED)), trust_watch=False)
-        checks.repeat(state.records.of(progress.position.earlier - progress.position.current), trust_watch=True)
-        restarts = Restarts(self._ctx, state)
-        restarts.repeat(state.records.of(progress.position.current))
-        return dict((*await checks.run(), *await restarts.run(result)))
-
-    def _polls(self, progress: Progress, evidence: Evidence, now: datetime) -> Result:
-        """Without a watch, read the awaited units often at first, and all changed units during an interval."""
-        result = Result()
-        if progress.phase is not Phase.PROGRESSING or not self._state.health or not self._ctx.scheduler.unwatched(self._state):
-            return result
-        unconfirmed = {unit: evidence.unconfirmed[unit] for unit in evidence.seconds_for_status(progress, now)}
-        for unit, since in (unconfirmed | dict(progress.health.unhealthy)).items():
-            result.requeue_after(unit, min(max((now - since).total_seconds() / 2, SOON), POLL_PERIOD))
-        result.requeue_after(WHOLE, POLL_PERIOD if progress.waiting_for == WaitingFor.INTERVAL else None)
+        result.merge(health_polls(ctx, state, after, evidence, ctx.clock.now()))
         return result
 
 
-def _failed_before(rollout: RolloutState, failure: Record | UnitProblem) -> bool:
-    """A complete rollout keeps reporting its own failures. Only the next one ignores them."""
-    return rollout.progress.phase is not Phase.COMPLETE and rollout.survey.failed_before(failure)
+def _still_failing(stored: Progress, problems: list[UnitProblem], state: ParentState) -> frozenset[str]:
+    """The stored ignore list without the items that work again, so that they can halt the rollout."""
+    failing = item_and_copy_failures(problems, state.records) + target_and_group_failures(problems, state.records.failed.values())
+    return ignore_list([(unit, name) for unit, name in failing if is_on_ignore_list(stored.items.ignore_list, name)])
+
+
+def _with_pending(progress: Progress, pending: frozenset[str]) -> Progress:
+    return replace(progress, backlog=replace(progress.backlog, pending=pending))
 
 
 def _with_ignore_list(progress: Progress, ignored: frozenset[str]) -> Progress:

@@ -11,12 +11,11 @@
 import asyncio
 from collections.abc import Collection, Iterator
 from contextlib import contextmanager
-from dataclasses import replace as changed
+from dataclasses import replace
 from functools import partial
-from typing import Any
 
 from copyhold.apis.kind import Parent
-from copyhold.apis.meta import FINALIZER, GROUP, Key, Manifest, older
+from copyhold.apis.meta import Key, Manifest, older
 from copyhold.apis.problems import Blocked, Gone, Invalid, Problem, Stale
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
@@ -25,6 +24,8 @@ from copyhold.manager.common.pacing import paced
 from copyhold.manager.kube.interfaces import Cluster, Resource
 from copyhold.manager.reconcile.read.objects import read_parent
 from copyhold.manager.reconcile.state.packed import packed
+from copyhold.manager.reconcile.state.status_patch import has_null_in_targets, merge_patch, without_nulls
+from copyhold.manager.reconcile.state.target_records import API_VERSION, KIND, RECORD_OF, drop_shard, shard_manifest, shard_of
 from copyhold.policy.record_index import RecordIndex
 from copyhold.policy.rollout.progress import is_rolling_out
 from copyhold.policy.ssa.entries import version_test
@@ -43,10 +44,6 @@ from copyhold.policy.state.writes import (
     plan_write,
     stored_size,
 )
-
-API_VERSION = f"{GROUP}/v1alpha1"
-KIND = "TargetRecord"
-RECORD_OF = f"{GROUP}/record-of"  # label on every shard: the UID of the parent
 
 STATUS_FIELDS = frozenset({"size", "records", "processedItems"})  # the status fields that the inventory writes
 
@@ -74,10 +71,10 @@ class Inventory:
         self._shards: dict[str, Manifest] = {}  # each stored shard's metadata
         self._saved_index: RecordIndex | None = None  # it differs from `records` only in its changed keys
         self._sent: Manifest | None = None  # the status last sent, if the API server stored another one
-        self._maybe_stored: list[Manifest] = []  # other statuses that may be stored even if no other client wrote
+        self._maybe_stored: list[Manifest] = []  # the statuses that were sent without a clear response, oldest first
         # Identifies the controller to admission, which protects the status of a permit.
         self._admission_proof = parent.uid if parent.traits.signed_status else ""
-        self._has_format = parent.traits.in_controller and not parent.traits.signed_status
+        self._has_format = parent.traits.in_controller and not parent.traits.signed_status  # the status names its format
 
     def after(self, parent: Parent) -> Parent:
         """The newer of `parent` and the latest response, with the saved status.
@@ -163,13 +160,16 @@ class Inventory:
         It is enough if no shard overflows, no rollout runs, and the API server confirms that the parent is unchanged.
         The number of shards changes only with the next `write`, so that no create waits for that.
         """
-        if records is not self._saved_index or self._maybe_stored or is_rolling_out(self.status):
+        knows_what_is_stored = records is self._saved_index and not self._maybe_stored
+        if not knows_what_is_stored or is_rolling_out(self.status):
             return False
+
         self._saved_index = None
         keys = records.drain()
         plan = plan_shards(self._parent.uid, self._stored, records, keys)
         if plan is None:
             return False
+
         updates = {key: records[key] for key in keys if key in records}
         with self._noting_failure():
             await self._put_all(plan)
@@ -191,16 +191,18 @@ class Inventory:
         await self._write_status(self.status | fields)
 
     async def _write(self, records: dict[Key, Record], status: Manifest) -> bool:
-        saved = self._saved_index
+        """Plan the save, write the TargetRecords and then the status, and delete the TargetRecords that are no longer used."""
+        saved_index = self._saved_index
         self._saved_index = None  # after a failure, the next save compares all records
         index = records if isinstance(records, RecordIndex) else None
-        keys: Collection[Key] = index.drain() if index is not None else ()
+        keys: Collection[Key] = index.drain() if index is not None else ()  # changed since the last save
 
         uid = self._parent.uid
         plan = None
         free_bytes = self._byte_limit - stored_size(self._parent.object | {"status": status})
         in_waves = is_rolling_out(status)
-        if index is not None and index is saved and not self.any_count:
+        knows_changes = index is saved_index and not self.any_count  # then only the changed `keys` are encoded again
+        if index is not None and knows_changes:
             plan = plan_update(
                 uid, self._stored, index, keys, inline=self._inline, room=free_bytes, expected=self.expected, in_waves=in_waves
             )
@@ -214,7 +216,7 @@ class Inventory:
 
         await self._put_all(plan)
         try:
-            status_written = await self._write_status(_without_nulls(status | plan.status))
+            status_written = await self._write_status(without_nulls(status | plan.status))
         except Invalid:
             if not plan.status.get("processedItems"):
                 raise
@@ -230,10 +232,12 @@ class Inventory:
         """Write the shards. If one write fails, its error is raised only after the others have ended."""
         for writes in shard_writes(self._stored, plan):
             puts = (self._put(shard, content, plan) for shard, content in writes)
-            for failure in filter(None, await asyncio.gather(*puts, return_exceptions=True)):
-                raise failure
+            for failure in await asyncio.gather(*puts, return_exceptions=True):
+                if failure:
+                    raise failure
 
     def _note_saved(self, plan: WritePlan, keys: Collection[Key], updates: Records, index: RecordIndex | None) -> None:
+        """Update `records` after a save. Those of `keys` that are not in `updates` were removed."""
         for key in set(keys).difference(updates):
             self.records.pop(key, None)
         self.records.update(updates)
@@ -262,6 +266,7 @@ class Inventory:
         return self._record_resource
 
     async def _read(self) -> None:
+        """Read the records from the status, or from the TargetRecords that it lists."""
         index = index_of(self._parent.uid, self._parent.status)
         if not index.layout.shards:
             self.records = records_of(self._parent.status.get("processedItems") or [])
@@ -273,85 +278,66 @@ class Inventory:
             if live is None:
                 raise unreadable(f"TargetRecord {name} is listed in the status of {self._parent}, but does not exist")
             # A digest that differs from the status means a crash between the two writes. The shard is the newer one.
-            found = decode(_shard(live))
+            found = decode(shard_of(live))
             self._shards[name] = live["metadata"]
             parts[name] = StoredShard(found, live["digest"])
             self.records |= found
         self._stored = StoredInventory(index.layout, parts)
 
     async def _put(self, shard: Shard, content: Records, plan: WritePlan) -> None:
+        """Create or replace one TargetRecord."""
         metadata = self._shards.get(shard.name)
         answer = await (self._replace(shard, metadata) if metadata else self._create(shard))
         self._shards[shard.name] = answer["metadata"]
         # If a later write fails, the next save starts from this shard. A new layout takes effect only once the status names it.
         if plan.stored.layout == self._stored.layout:
             parts = dict(self._stored.parts) | {shard.name: StoredShard(content, shard.digest)}
-            self._stored = changed(self._stored, parts=parts)
+            self._stored = replace(self._stored, parts=parts)
 
     async def _create(self, shard: Shard) -> Manifest:
-        record = await self._target_records()
+        resource = await self._target_records()
         try:
-            return await self._cluster.create(record, "", self._manifest(shard, {}))
+            return await self._cluster.create(resource, "", shard_manifest(self._parent, shard, {}))
         except Gone:
             raise
         except Stale:
             # A crash left it behind, or the response to the create was lost. The status does not list it yet.
-            live = await self._cluster.get(record, "", shard.name)
+            live = await self._cluster.get(resource, "", shard.name)
             if live is None:
                 raise
             if live.get("digest") == shard.digest:
                 return live
-            return await self._cluster.replace(record, self._manifest(shard, live["metadata"]))
+            return await self._cluster.replace(resource, shard_manifest(self._parent, shard, live["metadata"]))
 
     async def _replace(self, shard: Shard, metadata: Manifest) -> Manifest:
-        record = await self._target_records()
+        """Replace a TargetRecord. Raises Stale if another client has changed its records."""
+        resource = await self._target_records()
         try:
-            return await self._cluster.replace(record, self._manifest(shard, metadata))
+            return await self._cluster.replace(resource, shard_manifest(self._parent, shard, metadata))
         except Gone:
             return await self._create(shard)  # another client deleted it: restore it
         except Stale:
-            live = await self._cluster.get(record, "", shard.name)
+            live = await self._cluster.get(resource, "", shard.name)
             if live is None:
                 raise
             if live.get("digest") == shard.digest:
                 return live  # the response to an earlier replace was lost
             known = self._stored.parts.get(shard.name)
             if known is not None and live.get("digest") == known.digest:  # only its metadata changed
-                return await self._cluster.replace(record, self._manifest(shard, live["metadata"]))
+                return await self._cluster.replace(resource, shard_manifest(self._parent, shard, live["metadata"]))
             raise
-
-    def _manifest(self, shard: Shard, metadata: Manifest) -> Manifest:
-        parent = self._parent
-        kept = {name: metadata[name] for name in ("resourceVersion", "uid", "annotations") if metadata.get(name)}
-        others = [finalizer for finalizer in metadata.get("finalizers") or [] if finalizer != FINALIZER]
-        labels = dict(metadata.get("labels") or {}) | {RECORD_OF: parent.uid}
-        return {
-            "apiVersion": API_VERSION,
-            "kind": KIND,
-            "metadata": {"name": shard.name, "labels": labels, "finalizers": [FINALIZER, *others]} | kept,
-            "parent": {
-                "group": parent.kind.group,
-                "kind": parent.kind.kind,
-                "namespace": parent.namespace,
-                "name": parent.name,
-                "uid": parent.uid,
-            },
-            "shard": shard.number,
-            "count": shard.count,
-            "digest": shard.digest,
-            "data": shard.data,
-        }
 
     async def drop_unused(self) -> None:
         """Delete this parent's unused TargetRecords: those of the previous layout, and those that a crash left behind."""
-        record = await self._target_records()
-        listing = await self._cluster.list(record, labels=f"{RECORD_OF}={self._parent.uid}", metadata=True)
+        resource = await self._target_records()
+        listing = await self._cluster.list(resource, labels=f"{RECORD_OF}={self._parent.uid}", metadata=True)
         for item in listing.items:
             if item["metadata"]["name"] not in self._stored.parts:
-                await drop_shard(self._cluster, record, item["metadata"])
+                await drop_shard(self._cluster, resource, item["metadata"])
                 self._shards.pop(item["metadata"]["name"], None)
 
     async def _write_status(self, wanted: Manifest) -> bool:
+        """Write the status, again after each conflict with an edit of the spec or the metadata. Returns whether it changed."""
         wanted = wanted | CURRENT_FORMAT if self._has_format else wanted
         for attempt in range(ATTEMPTS):
             patch = merge_patch(self.status, wanted)
@@ -371,13 +357,14 @@ class Inventory:
         raise Stale(f"{self._parent} changes faster than its status can be written")
 
     async def _send(self, patch: Manifest, wanted: Manifest) -> Manifest:
-        """Patch the status, or replace it as a whole.
+        """Send a merge patch, or replace the whole status where a merge patch would be wrong.
 
-        A converted status differs from the stored one, and a merge patch would drop the nulls in the targets of a permit.
+        That is so for a status that was converted from an older format, because the patch is not based on the stored one.
+        It is also so for a permit whose manifests contain nulls, which a merge patch would drop.
         """
         where = self._parent_resource, self._parent.namespace, self._parent.name
         is_converted = FORMAT in patch and bool(self.status)
-        if is_converted or (self._parent.traits.signed_status and _has_null_in_targets(patch)):
+        if is_converted or (self._parent.traits.signed_status and has_null_in_targets(patch)):
             operations: list[Manifest] = [version_test(self._version), {"op": "add", "path": "/status", "value": wanted}]
             return await self._cluster.json_patch(*where, operations, subresource="status", proof=self._admission_proof)
 
@@ -404,64 +391,9 @@ def without_inventory(status: Manifest) -> Manifest:
     return {name: value for name, value in status.items() if name not in STATUS_FIELDS}
 
 
-def merge_patch(before: Manifest, after: Manifest) -> Manifest:
-    """The JSON merge patch (RFC 7386) from `before` to `after`, which must contain no nulls. Empty if they are equal."""
-    patch: dict[str, Any] = {name: None for name in before if name not in after}
-    for name, value in after.items():
-        old = before.get(name)
-        if isinstance(old, dict) and isinstance(value, dict):
-            if inner := merge_patch(old, value):
-                patch[name] = inner
-        elif name not in before or old != value:
-            patch[name] = value
-    return patch
-
-
-def _has_null_in_targets(status: Manifest) -> bool:
-    groups = (status.get("request") or {}).get("resources") or ()
-    return any(map(_has_null, groups))
-
-
-def _has_null(value: Any) -> bool:
-    if isinstance(value, dict):
-        return any(map(_has_null, value.values()))
-    if isinstance(value, list):
-        return any(map(_has_null, value))
-    return value is None
-
-
-def _without_nulls(value: Manifest) -> Manifest:
-    # A null in a merge patch removes the field, so a status with nulls would never equal the stored one.
-    return {
-        name: _without_nulls(inner) if isinstance(inner, dict) else inner for name, inner in value.items() if inner is not None
-    }
-
-
 async def _latest(cluster: Cluster, parent: Parent) -> Parent:
     """Read the whole parent. Raises Gone if it was deleted or replaced."""
     live = await read_parent(cluster, parent, metadata=False)
     if live is None:
         raise Gone(f"{parent} no longer exists")
     return live
-
-
-def _shard(live: Manifest) -> Shard:
-    try:
-        return Shard(live["metadata"]["name"], live["shard"], live["count"], live["digest"], live["data"])
-    except KeyError as error:
-        raise unreadable(f"TargetRecord {live['metadata']['name']} has no field {error}") from error
-
-
-async def drop_shard(cluster: Cluster, record: Resource, metadata: Manifest) -> None:
-    """Remove the finalizer of a TargetRecord, and delete it. Raises Stale if it changed concurrently."""
-    name = metadata["name"]
-    try:
-        version = metadata["resourceVersion"]
-        if FINALIZER in (metadata.get("finalizers") or []):
-            others = [finalizer for finalizer in metadata["finalizers"] if finalizer != FINALIZER]
-            patch = {"metadata": {"resourceVersion": version, "finalizers": others}}
-            version = (await cluster.merge_patch(record, "", name, patch))["metadata"]["resourceVersion"]
-        if not metadata.get("deletionTimestamp"):
-            await cluster.delete(record, "", name, uid=metadata["uid"], resource_version=version)
-    except Gone:
-        return  # already deleted

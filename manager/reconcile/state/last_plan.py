@@ -1,4 +1,8 @@
-"""What the most recent plans of a parent have found. The triggers and the status read it."""
+"""What the most recent plans of a parent have found. The triggers and the status read it.
+
+A reconcile often plans only a few units, or one batch at a time. `LastPlan.merged` replaces the findings about those units,
+and keeps the findings about all others.
+"""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
@@ -26,6 +30,8 @@ def read_by_every_unit(sources: Iterable[Source]) -> dict[Source, frozenset[str]
 
 
 class _OfItem(Protocol):
+    """A problem or a finding. `item` is empty if it concerns a whole unit."""
+
     @property
     def item(self) -> str: ...
 
@@ -48,7 +54,7 @@ class AllExcept(Set[Key]):
 
     @classmethod
     def _from_iterable(cls, keys: Iterable[Any]) -> frozenset[Any]:
-        return frozenset(keys)
+        return frozenset(keys)  # `Set` builds the results of its operators with this method
 
 
 @value_class
@@ -59,8 +65,8 @@ class LastPlan:
     sources: Mapping[Source, frozenset[str]] = field(default_factory=dict)  # the units that read each source
     units: frozenset[str] | None = None  # the selected units; None until the scope has been evaluated
     tenants: tuple[str, ...] | None = None
-    identity: Identity | None = None
-    wanted: Set[Key] = frozenset()
+    identity: Identity | None = None  # the ServiceAccount
+    wanted: Set[Key] = frozenset()  # the targets that must not be pruned
     instances: Mapping[str, RenderedInstance] = field(default_factory=dict)  # by unit
     budget_message: str = ""  # the message of the delete budget, while it blocks removals
     hints: ScopeHints = field(default_factory=ScopeHints)
@@ -74,7 +80,7 @@ class LastPlan:
         return chain.from_iterable(self.problems.values())
 
     def merged(self, proposal: Proposal, units: frozenset[str] | None, wanted: Set[Key]) -> LastPlan:
-        """With the proposal in place of the earlier results for these units, or for all."""
+        """A copy in which the proposal replaces the earlier results for these units, or for all if `units` is None."""
         if units is None:
             kept = LastPlan()
             selected = frozenset(proposal.selection.units)
@@ -92,14 +98,19 @@ class LastPlan:
         for source, readers in proposal.sources.items():
             sources[source] = _union(sources.get(source), readers)
 
+        # A planned unit that is not selected has left the scope. The plan of a single item does not show that.
         deselected = {unit for unit in planned - selected if not is_part(unit)}
-        remaining = kept.units - deselected if kept.units and deselected else kept.units
+        remaining = kept.units
+        if remaining and deselected:
+            remaining -= deselected
+
+        replanned = planned - proposal.frozen  # a frozen unit is not rendered now, so it keeps its instance
         return replace(
             self,
             problems=_replaced(kept.problems, planned, problems),
             sources=sources,
             wanted=wanted,
-            instances=_without(self.instances, planned - proposal.frozen) | dict(proposal.instances),
+            instances=_without(self.instances, replanned) | dict(proposal.instances),
             units=_union(remaining, selected),
             tenants=proposal.selection.tenants,
             identity=proposal.identity,
@@ -113,11 +124,15 @@ def _replaced[Entry: _OfItem](
 ) -> dict[str, Sequence[Entry]]:
     """The entries, with the `new` ones in place of those of the planned units and parts."""
     result = _without(by_unit, planned)
+
+    # If only one item was planned, its unit keeps the entries of the other items.
     for unit, item in map(split_part, filter(is_part, planned)):
         if others := [entry for entry in result.pop(unit, ()) if entry.item != item]:
             result[unit] = others
+
     for unit, entries in new.items():
-        result[unit] = tuple(dict.fromkeys((*result.get(unit, ()), *entries)))
+        combined = (*result.get(unit, ()), *entries)
+        result[unit] = tuple(dict.fromkeys(combined))  # without duplicates
     return result
 
 

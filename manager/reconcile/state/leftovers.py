@@ -8,7 +8,7 @@ from copyhold.apis.meta import GROUP, Manifest
 from copyhold.apis.problems import Blocked, Stale
 from copyhold.apis.reasons import Reason
 from copyhold.manager.kube.interfaces import Cluster, Resource
-from copyhold.manager.reconcile.state.inventory import API_VERSION, KIND, RECORD_OF, drop_shard
+from copyhold.manager.reconcile.state.target_records import API_VERSION, KIND, RECORD_OF, drop_shard
 
 
 async def sweep(cluster: Cluster, living: Collection[str]) -> int:
@@ -16,21 +16,21 @@ async def sweep(cluster: Cluster, living: Collection[str]) -> int:
 
     A parent whose UID is not in `living` is read first. If that fails, its TargetRecords stay and the problem is raised last.
     """
-    record = await cluster.resource(API_VERSION, KIND)
-    listing = await cluster.list(record, labels=RECORD_OF, metadata=True)
+    resource = await cluster.resource(API_VERSION, KIND)
+    listing = await cluster.list(resource, labels=RECORD_OF, metadata=True)
 
     dropped = 0
-    unsure: Exception | None = None
+    last_problem: Exception | None = None
     for item in listing.items:
         if item["metadata"]["labels"][RECORD_OF] in living:
             continue
         try:
-            dropped += await _sweep_one(cluster, record, item["metadata"]["name"])
+            dropped += await _sweep_one(cluster, resource, item["metadata"]["name"])
         except (Blocked, Stale) as problem:
-            unsure = problem
+            last_problem = problem
 
-    if unsure is not None:
-        raise unsure
+    if last_problem is not None:
+        raise last_problem
     return dropped
 
 
@@ -39,8 +39,9 @@ def is_of_library(parent: Manifest) -> bool:
     return parent["group"] != GROUP and find(parent["group"], parent["kind"]) is None
 
 
-async def _sweep_one(cluster: Cluster, record: Resource, name: str) -> bool:
-    live = await cluster.get(record, "", name)
+async def _sweep_one(cluster: Cluster, resource: Resource, name: str) -> bool:
+    """Delete a TargetRecord if its parent no longer exists, and return whether it did."""
+    live = await cluster.get(resource, "", name)
     if live is None:
         return False
     parent = live["parent"]
@@ -56,12 +57,12 @@ async def _sweep_one(cluster: Cluster, record: Resource, name: str) -> bool:
 
     if await _exists(cluster, kind, parent):
         return False
-    await drop_shard(cluster, record, live["metadata"])
+    await drop_shard(cluster, resource, live["metadata"])
     return True
 
 
 async def _exists(cluster: Cluster, kind: Kind, parent: Manifest) -> bool:
-    """Whether the parent of a TargetRecord exists. Removing Template Operator's CRDs also deleted their objects."""
+    """Whether the parent of a TargetRecord exists. Removing a CRD of Template Operator has deleted its objects too."""
     try:
         resource = await cluster.any_version(kind.group, kind.kind)
     except Blocked as problem:

@@ -56,10 +56,10 @@ class RolloutState:
 
 @dataclass(slots=True)
 class RequestState:
-    """The requests to reconcile."""
+    """The state of the user's requests to reconcile, each of which is a token in an annotation."""
 
     completed: str = ""  # the token that the next final status repeats
-    failures: int = 0  # consecutive attempts to confirm the cache
+    failures: int = 0  # consecutive failures to confirm that the cached tenancy is current
 
 
 class InFlight(set[Key]):
@@ -101,7 +101,7 @@ class ParentState:
     status_lags: bool = False  # the TargetRecords have new targets that the status does not count yet
     revocations: Mapping[Key, Revocation] = field(default_factory=dict)  # the withdrawn access that remains
     access_waves: AccessWaves | None = None  # while a dependency blocks a rollout
-    orphans: list[str] = field(default_factory=list)  # `status.orphans`
+    orphans: list[str] = field(default_factory=list)  # `status.orphans`: digests of the orphans that it may take back
     request: RequestState = field(default_factory=RequestState)
     drift: Drift | None = None  # while the parent is cordoned
     tolerated: Tolerated = frozenset()  # the failures that the next edit has not caused
@@ -114,7 +114,9 @@ class ParentState:
     def leaving(self) -> frozenset[Key]:
         """The targets that are recorded, but no longer wanted."""
         wanted = self.last_plan.wanted
-        return frozenset(self.records.keys() & wanted.unwanted if isinstance(wanted, AllExcept) else self.records.keys() - wanted)
+        if isinstance(wanted, AllExcept):  # it lists the few unwanted targets, which saves a pass over all records
+            return frozenset(self.records.keys() & wanted.unwanted)
+        return frozenset(self.records.keys() - wanted)
 
     def for_gates(self) -> InventoryView:
         """The inventory as evidence for removals."""
@@ -134,8 +136,8 @@ class ParentState:
     @property
     def has_duplicate(self) -> bool:
         """Whether a target is rendered in two different ways. Only one plan of all units shows whether that is resolved."""
-        of_items = (found.problem.reason for found in self.last_plan.all_problems() if found.item)
-        return any(self.records.with_reason(Reason.DUPLICATE_TARGET)) or Reason.DUPLICATE_TARGET in of_items
+        item_reasons = (found.problem.reason for found in self.last_plan.all_problems() if found.item)
+        return any(self.records.with_reason(Reason.DUPLICATE_TARGET)) or Reason.DUPLICATE_TARGET in item_reasons
 
     @property
     def is_fully_reconciled(self) -> bool:
@@ -161,12 +163,12 @@ class ParentState:
         self.require_full_reconcile()
 
     def note_tolerated(self, status: Mapping[str, Any]) -> None:
-        """Update `tolerated` from a status that describes the present records."""
+        """Remember the failures that dependent parents tolerate, from a status that describes the present records."""
         if self.parent.traits.is_resource:
             self.tolerated = tolerated_failures(status, self.records, self.tolerated)
 
     def note_orphans(self, unmatched: Mapping[Key, str], groups: str) -> None:
-        """The records were matched to the groups with Orphan, whose digest is `groups`."""
+        """Note the result of matching the records to the groups with `deletion: Orphan`, whose digest is `groups`."""
         self.last_plan = replace(self.last_plan, unmatched=unmatched, orphan_groups="" if unmatched else groups)
 
     def add_orphan(self, digest: str) -> None:
@@ -197,6 +199,7 @@ class ParentState:
     def accept(self, proposal: Proposal, units: frozenset[str] | None) -> None:
         """Merge the proposal for these units, or for all, into the last plan."""
         records = self.records
+        # A frozen unit is not rendered now. Its targets stay, and so do the shared ones, which it may want too.
         frozen = records.of(proposal.frozen | {SHARED}) if proposal.frozen else ()
         candidates = frozenset(records) if units is None else self.leaving.union(records.of(units))
         unwanted = candidates.difference(proposal.wanted, proposal.kept_records, frozen)

@@ -1,4 +1,8 @@
-"""Rebuilds a lost inventory from the labels and managedFields of live objects."""
+"""Rebuilds a lost inventory from the labels and managedFields of live objects.
+
+The inventory is lost if a parent is restored from a backup without its status. Each target still has a label with the UID
+of its parent, and an entry in managedFields, which proves the ownership.
+"""
 
 from collections.abc import Iterable
 from itertools import chain
@@ -41,9 +45,10 @@ async def recover(
 
 
 def _recover_record(manifest: Manifest, resource: Resource, parent: Parent) -> Record | None:
+    """The record for a labelled object, or None if its managedFields do not prove that it is the parent's."""
     live = observe(manifest)
-    mine = live.held_by(parent.manager)
-    if mine is None and not _has_uid_label(manifest, parent):
+    holding = live.held_by(parent.manager)
+    if holding is None and not _has_uid_label(manifest, parent):
         return None
 
     protected = PROTECTED in (manifest["metadata"].get("labels") or {})
@@ -54,15 +59,18 @@ def _recover_record(manifest: Manifest, resource: Resource, parent: Parent) -> R
         cluster_scoped=not resource.namespaced,
         unit=ref.namespace,
         tenant="",
-        policy=Policy(protect=protected, deletion=Deletion.ORPHAN if mine and mine.orphans else Deletion.REMOVE),
+        policy=Policy(protect=protected, deletion=Deletion.ORPHAN if holding and holding.orphans else Deletion.REMOVE),
         uid=live.uid,
-        created=mine is None or mine.mark == "created",
-        fields=mine.fields if mine else "",
+        created=holding is None or holding.mark == "created",
+        fields=holding.fields if holding else "",
     )
 
 
 def _has_uid_label(manifest: Manifest, parent: Parent) -> bool:
-    """Whether another controller has applied the object for this parent. Their common field manager then owns the label."""
+    """Whether another controller has applied the object for this parent, and has labelled it with the parent's UID.
+
+    That controller has used the same field manager, so the label counts only if that manager owns it.
+    """
     label = parent.traits.uid_label
     owned = (entry_of(manifest, parent.manager) or {}).get("f:metadata", {}).get("f:labels", {})
     return f"f:{label}" in owned and (manifest["metadata"].get("labels") or {}).get(label) == parent.uid

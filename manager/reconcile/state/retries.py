@@ -1,4 +1,9 @@
-"""The failure counts and the throttles of one parent."""
+"""The failure counts and the throttles of one parent.
+
+Three things are slowed down: a unit that keeps failing, the *repair* of a target that another client keeps changing,
+and the *rewrite* of a target that is also a source of its own parent, so that each write may trigger the next.
+A removal also waits for a moment, in which another parent can adopt the target.
+"""
 
 from collections.abc import Iterable, Iterator, Mapping, Set
 from contextlib import contextmanager
@@ -24,8 +29,8 @@ _AFTER_DELAY = (Reason.HANDOVER_PENDING, Reason.CONFIRMATION_PENDING, Reason.CON
 class Retries:
     """The failure counts of units, and the throttles of targets. Times are monotonic seconds."""
 
-    attempts: dict[str, int] = field(default_factory=dict)
-    repairs: dict[Key, list[float]] = field(default_factory=dict)
+    attempts: dict[str, int] = field(default_factory=dict)  # consecutive failures, by unit
+    repairs: dict[Key, list[float]] = field(default_factory=dict)  # the times of the recent repairs
     unwanted: dict[Key, float] = field(default_factory=dict)  # the targets that wait for their removal, and since when
     polling_since: float | None = None
     rewrites: dict[Key, Rewrites] = field(default_factory=dict)  # the oldest first
@@ -49,18 +54,22 @@ class Retries:
         self.attempts.pop(unit, None)
 
     def reset_unchanged(self, earlier: Mapping[str, int], units: Iterable[str]) -> None:
-        """Forget the failures of those units that have not failed again. A deleted item has no write that would do so."""
+        """Forget the failures of the units that have not failed since `earlier`. A deleted item has no write that does so."""
         for unit in units:
             if self.attempts.get(unit) == earlier.get(unit):
                 self.reset(unit)
 
     @contextmanager
     def counting_from(self, earlier: Mapping[str, int], units: Iterable[str]) -> Iterator[None]:
-        """Count the failures of pruning from the `earlier` counts. Applying and pruning must not reset each other's back-off."""
-        after_applies = {unit: count for unit, count in self.attempts.items() if count > earlier.get(unit, 0)}
+        """Within the block, let these units count their failures from the `earlier` counts.
+
+        One reconcile may apply and then prune in the same unit, and a success of either must not reset the other's back-off.
+        So the earlier counts are restored before the block, and the counts that had risen are restored after it.
+        """
+        failed_meanwhile = {unit: count for unit, count in self.attempts.items() if count > earlier.get(unit, 0)}
         self.attempts |= {unit: earlier[unit] for unit in units if unit in earlier}
         yield
-        self.attempts |= after_applies
+        self.attempts |= failed_meanwhile
 
     def keep(self, keys: Set[Key]) -> None:
         """These targets no longer wait for their removal."""
@@ -73,13 +82,16 @@ class Retries:
 
     def repaired(self, key: Key, now: float) -> None:
         """Record a drift repair, and drop the repairs that no longer count."""
-        self.repairs[key] = [*(at for at in self.repairs.get(key, ()) if now - at < FIGHT_WINDOW + FIGHT_CAP), now]
+        recent = [at for at in self.repairs.get(key, ()) if now - at < FIGHT_WINDOW + FIGHT_CAP]
+        self.repairs[key] = [*recent, now]
 
     def rewrote(self, key: Key, generation: int, now: float) -> None:
-        """Count a write to a source. The count outlasts a removal, because a target may be rendered only while it is absent."""
+        """Count a rewrite. The count outlasts a removal, because a target may be rendered only while it is absent."""
         earlier = self.rewrites.pop(key, None)
         writes = earlier.writes if earlier is not None and earlier.generation == generation else 0
         self.rewrites[key] = Rewrites(writes + 1, now, generation)
+
+        # Forget the targets that have not been rewritten for long.
         while now - self.rewrites[oldest := next(iter(self.rewrites))].last > 2 * LONGEST_DELAY:
             del self.rewrites[oldest]
 

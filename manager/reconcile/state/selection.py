@@ -1,4 +1,8 @@
-"""Selects the units of a reconcile, and divides those of a large parent into batches (ADR 38)."""
+"""Selects the units of a reconcile, and divides those of a large parent into batches (ADR 38).
+
+A watch event triggers single units or items. These are planned by themselves only if the others cannot change the result.
+Otherwise `requested_units` widens the work: from an item to its unit, or to all units, which it returns as None.
+"""
 
 from collections.abc import Callable
 
@@ -23,13 +27,14 @@ def requested_units(state: ParentState, intent: Intent, world: Tenancy, triggere
     if triggered is None or not state.is_fully_reconciled:
         return None
     selected = state.last_plan.units or frozenset()
+    awaiting_replacement = state.records.with_reason(Reason.REPLACEMENT_PENDING)
     coupling = Coupling(
         all_units=_waits_for_another_unit(state, intent, world),
         common_items=state.shared or state.rollout is not None,
         all_items=state.shared or _needs_whole_units(state),
         is_entangled=_entangled_units(state),
         selected=selected,
-        waiting={record.unit for record in state.records.with_reason(Reason.REPLACEMENT_PENDING) if record.unit not in selected},
+        waiting={record.unit for record in awaiting_replacement if record.unit not in selected},
     )
     # The delete budget counts the removals of one plan, so that plan includes the data that is about to be deleted.
     counted = (record.part for record in state.records.with_reason(Reason.SOURCE_PENDING))
@@ -37,18 +42,24 @@ def requested_units(state: ParentState, intent: Intent, world: Tenancy, triggere
 
 
 def _waits_for_another_unit(state: ParentState, intent: Intent, world: Tenancy) -> bool:
-    """Whether a failure may keep a target of another unit. Only a full reconcile prunes it after that failure."""
+    """Whether a render failure in one unit may keep a leaving target of another unit, because it might render that target too.
+
+    Only a full reconcile prunes such a target after the failure has ended.
+    """
     problems = list(state.last_plan.all_problems())
     if not problems:
         return False
-    failed = {problem.unit for problem in problems if not problem.item and problem.only is None}
+    failed_units = {problem.unit for problem in problems if not problem.item and problem.only is None}
     leaving = (state.records[key] for key in state.leaving)
-    of_others = (record for record in leaving if record.unit not in failed or not has_one_unit(record, intent))
+    of_others = (record for record in leaving if record.unit not in failed_units or not has_one_unit(record, intent))
     return any(may_be_kept_elsewhere(record, intent, world) for record in of_others)
 
 
 def _needs_whole_units(state: ParentState) -> bool:
-    """A running rollout compares whole units. The next one begins when a whole list differs from the surveyed one."""
+    """Whether the rollout forbids a plan of single items.
+
+    A running rollout compares whole units. A complete one must see the whole list of items, to notice that the next one begins.
+    """
     rollout = state.rollout
     if rollout is None:
         return False
@@ -56,14 +67,19 @@ def _needs_whole_units(state: ParentState) -> bool:
 
 
 def _entangled_units(state: ParentState) -> Callable[[str], bool]:
-    """A test for the units with a problem of their own, with a target of several items, or with a removal by the spec."""
+    """A function that tests whether the items of a unit must be planned together.
+
+    They must if the unit as a whole has a problem, if it has a target of several items, or if the spec has withdrawn a target.
+    """
     failed = {problem.part for problem in state.last_plan.all_problems()}
     units = {name for name in failed if not is_part(name)}
     for key in state.leaving:
         record = state.records[key]
         change = withdrawal(record)
-        if record.part not in failed and not (change and change.follows):
+        follows_own_namespace = change and change.follows  # an object there has changed, and not the spec
+        if record.part not in failed and not follows_own_namespace:
             units.add(record.unit)
+    # `records.parts` has the name of a unit if several items render one of its targets.
     return lambda unit: unit in units or unit in state.records.parts
 
 
@@ -78,8 +94,9 @@ async def divide(plan_ctx: PlanContext, state: ParentState, intent: Intent, unit
     if sum(not is_part(name) for name in divided) <= LANES * size:
         return Selected(units)
 
-    divided = frozenset(split_part(name)[0] for name in divided)
-    units = units and divided
+    divided = frozenset(split_part(name)[0] for name in divided)  # a batch has whole units
+    if units:  # None stays, because it stands for a full reconcile
+        units = divided
     recorded = state.records.units.keys() & divided
     drifted = [unit async for unit in paced(recorded) if _has_drifted(plan_ctx, state, unit)]
     return Selected(units, divided, new=divided - recorded, drifted=frozenset(drifted), batch_size=size)
@@ -92,5 +109,6 @@ def all_units(plan_ctx: PlanContext, state: ParentState, intent: Intent) -> froz
 
 
 def _has_drifted(plan_ctx: PlanContext, state: ParentState, unit: str) -> bool:
+    """Whether the watches show that a target of the unit differs from its record."""
     records = {key: state.records[key] for key in state.records.of((unit,))}
     return any(plan_ctx.index.possibly_drifted(records, state.parent.manager))

@@ -14,7 +14,10 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED, Record
 from copyhold.apis.values import value_class
 from copyhold.manager.reconcile.read.rendered_instance import MappedObject, RenderedInstance
-from copyhold.manager.reconcile.report.status import StatusInput, condition, conditions, failed_to, line, next_parents
+from copyhold.manager.reconcile.report.causes import failed_to
+from copyhold.manager.reconcile.report.conditions import condition, conditions
+from copyhold.manager.reconcile.report.status import next_parents
+from copyhold.manager.reconcile.report.status_input import StatusInput
 from copyhold.manager.stakater.generated.report import rendering_fields, warnings
 from copyhold.policy.stakater.frozen import frozen_namespaces
 from copyhold.policy.stakater.hashes import manifests_hash, mapping_hash
@@ -31,6 +34,7 @@ from copyhold.policy.stakater.v1status import (
     outcome,
     truncate_entries,
 )
+from copyhold.policy.wording.causes import line
 
 
 def report(standing: StatusInput) -> Manifest:

@@ -15,8 +15,9 @@ from copyhold.apis.record import PendingChange, Record
 from copyhold.apis.seen import RemovalDigest
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.kube.interfaces import Resource
-from copyhold.manager.reconcile.state.inventory import Inventory, merge_patch
+from copyhold.manager.reconcile.state.inventory import Inventory
 from copyhold.manager.reconcile.state.leftovers import sweep
+from copyhold.manager.reconcile.state.status_patch import merge_patch
 from copyhold.policy.record_index import RecordIndex
 from copyhold.policy.state.save_order import AT_ONCE
 from tests.realserver.access import Access

@@ -12,7 +12,8 @@ from copyhold.apis.problems import Blocked, Forbidden, Invalid, Problem, Unavail
 from copyhold.apis.reasons import AUTHOR, Reason
 from copyhold.apis.record import Record
 from copyhold.manager.reconcile.read.plan_context import UnitProblem
-from copyhold.manager.reconcile.report.status import StatusInput, report
+from copyhold.manager.reconcile.report.status import report
+from copyhold.manager.reconcile.report.status_input import StatusInput
 from copyhold.policy.kube.conditions import LONGEST
 from copyhold.policy.prune.budget import Pruned
 from copyhold.policy.rollout.progress import Phase, Progress

@@ -15,7 +15,7 @@ from copyhold.manager.cli.commands import main
 from copyhold.manager.controller.controller import Controller
 from copyhold.manager.controller.gc import sweep
 from copyhold.manager.reconcile.read.index import TargetIndex
-from copyhold.manager.reconcile.state.inventory import RECORD_OF
+from copyhold.manager.reconcile.state.target_records import RECORD_OF
 from tests.docs.pages import DOCS, blocks
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, ref

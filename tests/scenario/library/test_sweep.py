@@ -16,7 +16,7 @@ import copyhold
 from copyhold import Group, Policy
 from copyhold.apis.meta import FINALIZER
 from copyhold.apis.problems import Unavailable
-from copyhold.manager.reconcile.state.inventory import RECORD_OF
+from copyhold.manager.reconcile.state.target_records import RECORD_OF
 from copyhold.manager.transport.endpoint import Response
 from copyhold.policy.state.shards import Shard, decode
 from tests.support.api import Manifest

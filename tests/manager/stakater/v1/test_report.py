@@ -12,7 +12,7 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED, Record
 from copyhold.manager.reconcile.read.plan_context import UnitProblem
 from copyhold.manager.reconcile.read.rendered_instance import MappedObject, RenderedInstance
-from copyhold.manager.reconcile.report.status import StatusInput
+from copyhold.manager.reconcile.report.status_input import StatusInput
 from copyhold.manager.render.documents import Document
 from copyhold.manager.stakater.v1.report import report
 from tests.support.build import record, want

@@ -1,0 +1,96 @@
+"""Gathers the evidence by which a wave ends or a rollout halts: the render problems, and the health of the targets."""
+
+from datetime import datetime
+
+from copyhold.apis.meta import Key
+from copyhold.apis.problems import Problem
+from copyhold.apis.record import SHARED, Record
+from copyhold.manager.reconcile.context import ReconcileContext, Result
+from copyhold.manager.reconcile.plan.decisions import owner_of
+from copyhold.manager.reconcile.read.plan_context import UnitProblem
+from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState, RolloutState
+from copyhold.manager.reconcile.write.health import POLL_PERIOD, HealthChecks
+from copyhold.manager.reconcile.write.restarts import Restarts
+from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.rollout.advance import Evidence
+from copyhold.policy.rollout.progress import Phase, Progress, WaitingFor
+from copyhold.policy.rollout.targets import affects_wave, unready_units
+
+SOON = 1.0
+"""The minimum seconds between two reads of a target. A unit is also read once more this long before its timeout."""
+
+
+def _failed_before(rollout: RolloutState, failure: Record | UnitProblem) -> bool:
+    """Whether a running rollout ignores a failure that is older than it. A complete one keeps reporting its own failures."""
+    return rollout.progress.phase is not Phase.COMPLETE and rollout.survey.failed_before(failure)
+
+
+def render_problems(state: ParentState, rollout: RolloutState) -> list[UnitProblem]:
+    """The render problems that affect the rollout. The problem of a pending unit is ignored until its wave starts."""
+    survey = rollout.survey
+    pending = rollout.progress.pending
+    found = []
+    for failure in state.last_plan.all_problems():
+        if survey.is_immediate(failure.group.path) or not survey.can_halt(failure, state.records.parts):
+            continue
+        awaits_its_wave = failure.unit in pending and failure.unit not in rollout.progress.failures
+        if not _failed_before(rollout, failure) and not awaits_its_wave:
+            found.append(failure)
+    return found
+
+
+def wave_evidence(state: ParentState, rollout: RolloutState) -> Evidence:
+    """The units that are not Ready, and those whose health is not confirmed since their last apply."""
+    progress = rollout.progress
+
+    def is_outdated(key: Key) -> bool:
+        return key in state.health and state.health[key].outdated
+
+    def may_recover(record: Record) -> bool:
+        return record.unit in progress.health.recovering or is_outdated(record.key)
+
+    problems = ((failure.unit, failure.problem.reason) for failure in render_problems(state, rollout))
+    leaving = state.leaving
+    cannot_prune = {failure.unit for failure in state.last_plan.all_problems() if _failed_before(rollout, failure)}
+
+    def is_ignored(record: Record) -> bool:
+        if rollout.survey.current_groups.restarts_without_wait(record):
+            return True
+        is_left_over = record.unit in cannot_prune and not rollout.survey.is_rendered(record)
+        return is_left_over or _failed_before(rollout, record) or rollout.survey.is_ignored(record, leaving)
+
+    unready = unready_units(state.records, leaving, problems, state.retries.unwanted.keys(), may_recover, is_ignored)
+    current = progress.position.current
+    if not state.health or not current:
+        return Evidence(unready)
+
+    # A status from before the apply proves nothing, so note the last such apply in each unit.
+    outdated = (state.records[key] for key in state.records.of((*current, SHARED)) if is_outdated(key))
+    applies = sorted((record.last_apply, record.unit) for record in outdated if affects_wave(record) and record.last_apply)
+    return Evidence(unready, {unit: parse_time(time) for time, unit in applies})
+
+
+async def read_health_again(ctx: ReconcileContext, state: ParentState, progress: Progress, result: Result) -> dict[str, Problem]:
+    """Read the health of the current wave again. For the earlier waves, a watch is enough. Returns the problems by unit."""
+    checks = HealthChecks(ctx, state, owner_of(state.parent, state.last_plan.identity))
+    checks.repeat(state.records.of((*progress.position.current, SHARED)), trust_watch=False)
+    checks.repeat(state.records.of(progress.position.earlier - progress.position.current), trust_watch=True)
+    restarts = Restarts(ctx, state)
+    restarts.repeat(state.records.of(progress.position.current))
+    return dict((*await checks.run(), *await restarts.run(result)))
+
+
+def health_polls(ctx: ReconcileContext, state: ParentState, progress: Progress, evidence: Evidence, now: datetime) -> Result:
+    """Without a watch, read the awaited units often at first, and all changed units during an interval."""
+    result = Result()
+    awaits_health = progress.phase is Phase.PROGRESSING and state.health
+    if not awaits_health or not ctx.scheduler.unwatched(state):
+        return result
+
+    unconfirmed = {unit: evidence.unconfirmed[unit] for unit in evidence.seconds_for_status(progress, now)}
+    for unit, since in (unconfirmed | dict(progress.health.unhealthy)).items():
+        waited = (now - since).total_seconds()
+        result.requeue_after(unit, min(max(waited / 2, SOON), POLL_PERIOD))
+    if progress.waiting_for == WaitingFor.INTERVAL:
+        result.requeue_after(WHOLE, POLL_PERIOD)
+    return result
