@@ -1,4 +1,9 @@
-"""The reconcile of a parent that a problem blocks as a whole. It applies nothing."""
+"""The reconcile of a parent that a problem blocks as a whole. It applies nothing.
+
+Examples are an invalid spec, a dependency that is not Ready, and a ServiceAccount that may not be impersonated.
+Such a parent still prunes the units that have left its scope, and still ends withdrawn access.
+A *forecast* finds that access: a plan of all units that writes nothing.
+"""
 
 from dataclasses import replace
 from functools import partial
@@ -35,10 +40,11 @@ async def reconcile_blocked(run: Run, problem: Problem) -> Result:
     _accept(state, proposal)
 
     # 2. Neither a dependency nor a denied impersonation delays withdrawn access. The controller may be able to revoke it itself.
-    outside, inside = forecast.split(proposal.plan)
-    save = partial(run.save, parent_problem=problem, outside=frozenset(decision.key for decision in outside.decisions))
+    departed, in_scope = forecast.split(proposal.plan)
+    departed_keys = frozenset(decision.key for decision in departed.decisions)
+    save = partial(run.save, parent_problem=problem, outside=departed_keys)
     result = retry(state, WHOLE, [problem])
-    access = blocked_access(forecast, DepartedTargets(outside, plan_ctx.tenancy), inside)
+    access = blocked_access(forecast, DepartedTargets(departed, plan_ctx.tenancy), in_scope)
     ended = await end_withdrawn_access(ctx, state, access, save, run.interruption.is_due)
     if ended.was_stopped:
         return await run.end_interrupted()
@@ -47,7 +53,8 @@ async def reconcile_blocked(run: Run, problem: Problem) -> Result:
     # 3. Report. The next wave of a rollout depends on the access that remains.
     result.merge(ended.result)
     result.merge(poll_removals(ctx, state))
-    result.merge((forecast.waves or Waves(ctx, state)).pace_access())
+    waves = forecast.waves or Waves(ctx, state)
+    result.merge(waves.pace_access())
     state.was_interrupted = False
     run.answer_request()
     await save()

@@ -34,7 +34,7 @@ async def reconcile_cordoned(run: Run) -> Result:
 
 
 async def _compare_if_due(ctx: ReconcileContext, state: ParentState, *, is_requested: bool) -> Result:
-    """Update `state.drift` after an edit, for a request, and once in each resync period."""
+    """Update `state.drift` after an edit, for a request to reconcile, and once in each resync period."""
     parent = state.parent
     if not parent.traits.is_resource:
         return Result()
@@ -42,24 +42,34 @@ async def _compare_if_due(ctx: ReconcileContext, state: ParentState, *, is_reque
         resync = parent.intent().resync
     except Invalid:  # the comparison reports it
         resync = 0.0
+
     if state.drift is None or is_requested or state.drift.is_due(parent.generation, ctx.clock.now(), resync):
-        found: dict[Key, Difference] = {}
-        problems: list[Problem] = []
-        try:
-            # A request often follows an edit at once, and no later watch event corrects its answer.
-            fresh = frozenset(state.records) if is_requested else frozenset()
-            await _compare(ctx, state, fresh, found, problems)
-        except Problem as problem:
-            problems.insert(0, problem)
-        state.drift = Drift.of(parent.generation, ctx.clock.now(), found, problems)  # a long comparison must not follow itself
-    return Result({WHOLE: resync - (ctx.clock.now() - state.drift.at).total_seconds()} if resync else {})
+        state.drift = await _find_drift(ctx, state, is_requested=is_requested)
+    if not resync:
+        return Result()
+    age = (ctx.clock.now() - state.drift.at).total_seconds()
+    return Result({WHOLE: resync - age})
+
+
+async def _find_drift(ctx: ReconcileContext, state: ParentState, *, is_requested: bool) -> Drift:
+    generation = state.parent.generation
+    # A request often follows an edit at once, and no later watch event corrects its answer. So it reads all targets again.
+    fresh = frozenset(state.records) if is_requested else frozenset()
+    found: dict[Key, Difference] = {}
+    problems: list[Problem] = []
+    try:
+        await _compare(ctx, state, fresh, found, problems)
+    except Problem as problem:
+        problems.insert(0, problem)
+    # The time is taken at the end, so that a long comparison is not due again at once.
+    return Drift.of(generation, ctx.clock.now(), found, problems)
 
 
 async def _compare(
     ctx: ReconcileContext, state: ParentState, fresh: frozenset[Key], found: dict[Key, Difference], problems: list[Problem]
 ) -> None:
     """Plan all units, and add to `found` and `problems`. They keep the results of the earlier batches if one raises."""
-    # No create will show that an object without a record exists.
+    # An optimistic plan takes a target without a record for absent, and its create shows if it is not. No create follows here.
     plan_ctx = replace(ctx.scheduler.plan_context(state.parent), optimistic=False)
     intent = state.parent.intent()
     units = sorted(all_units(plan_ctx, state, intent))
@@ -79,9 +89,12 @@ async def _compare(
             elif decision.item.desired is not None and (difference := difference_of(decision)):
                 found[decision.key] = difference
 
-    # No single batch shows that a target is unwanted if another unit may render it.
+    # A shared target is unwanted only if no batch renders it, and nothing has failed to render.
     if not problems:
         unrendered = (key for key in state.records.of((SHARED,)) if key not in wanted and not state.is_gone(key))
         found |= dict.fromkeys(unrendered, Difference.UNWANTED)
-    for key in wanted.intersection(key for key, difference in found.items() if difference is Difference.UNWANTED):
+
+    # A target that one batch would prune and another renders has only moved between units.
+    unwanted = (key for key, difference in found.items() if difference is Difference.UNWANTED)
+    for key in wanted.intersection(unwanted):
         found[key] = Difference.DIFFERENT

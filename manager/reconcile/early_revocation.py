@@ -1,4 +1,8 @@
-"""Ends withdrawn access without waiting for a reconcile that is slow, or that is still queued."""
+"""Ends withdrawn access without waiting for a reconcile that is slow, or that is still queued.
+
+For example, a user is removed from a RoleBinding in the spec, while the writes of other targets hang in a webhook.
+A task beside the reconcile then plans the bindings, and removes that user.
+"""
 
 import asyncio
 from collections.abc import AsyncIterator
@@ -26,8 +30,10 @@ SLOW = 20.0
 async def revoke_early(ctx: ReconcileContext, state: ParentState) -> Result:
     """End the withdrawn access of a parent whose reconcile is queued or slow. That reconcile saves the records."""
     parent = state.parent
-    if parent.kind.finalizer not in parent.finalizers or (parent.cordoned and not parent.deleting):
+    is_paused = parent.cordoned and not parent.deleting  # a cordon does not stop a deletion
+    if parent.kind.finalizer not in parent.finalizers or is_paused:
         return Result()
+
     stopped = never if parent.deleting else Interruption(ctx.scheduler, state).is_due
     await record_choices(ctx, state)
     ctx = ctx.without_delay()
@@ -43,6 +49,7 @@ async def _revoke_for_next_spec(ctx: ReconcileContext, state: ParentState, inter
     latest = ctx.scheduler.latest(state.parent)
     if latest is None or latest.generation <= state.parent.generation:
         return False
+
     next_state = replace(state, parent=unpacked(latest))  # the two share their records
     forecast = await forecast_bindings(ctx, next_state)
     if forecast.removals or any(decision.verb == Verb.APPLY for decision in forecast.bindings):
@@ -56,14 +63,19 @@ async def _revoke_for_next_spec(ctx: ReconcileContext, state: ParentState, inter
 
 @asynccontextmanager
 async def revoking_if_slow(ctx: ReconcileContext, state: ParentState, interruption: Interruption) -> AsyncIterator[Result]:
-    """Revoke periodically beside a reconcile, whose requests may hang in a webhook or wait for a connection."""
+    """While the block runs, end withdrawn access every `SLOW` seconds. The yielded result collects the requeues.
+
+    The requests of a reconcile may hang in a webhook, or wait for a connection.
+    """
     result = Result()
     if not has_bindings(state) or not state.parent.traits.in_controller:
         yield result
         return
 
+    revoking = asyncio.Lock()  # held while a revocation runs
+
     async def repeat() -> None:
-        REVOKING.set(True)  # the hanging writes may have all other connections
+        REVOKING.set(True)  # use the connections for revocations, because the hanging writes may have all others
         while True:
             await asyncio.sleep(SLOW)
             try:
@@ -73,11 +85,10 @@ async def revoking_if_slow(ctx: ReconcileContext, state: ParentState, interrupti
             except Problem as problem:
                 logger().warning("access not revoked", parent=str(state.parent), reason=str(problem.reason), message=str(problem))
 
-    revoking = asyncio.Lock()
     task = asyncio.create_task(repeat())
     try:
         yield result
-        await revoking.acquire()  # so that no response is lost
+        await revoking.acquire()  # let a running revocation end, so that no response is lost
         if task.done():
             task.result()  # raises the error of a bug
     finally:

@@ -1,4 +1,8 @@
-"""Finalizes a deleted parent: prunes its targets, and then removes its finalizer."""
+"""Finalizes a deleted parent: prunes its targets, and then removes its finalizer.
+
+Two waits could last for ever, so they end with a Warning Event, and the targets are left behind: the wait for another
+controller's finalizer on a deleted target, and the wait for a ServiceAccount that no longer exists.
+"""
 
 from collections.abc import Iterable
 from dataclasses import replace
@@ -38,6 +42,7 @@ _TRANSIENT = frozenset({Reason.UNAVAILABLE, Reason.STALE})
 """Failures that a retry can fix even without the ServiceAccount, because a binding to its name may remain."""
 
 _DENIED = frozenset({Reason.FORBIDDEN, Reason.ACCOUNT_MISSING, Reason.UNRESOLVED})
+"""Failures that a missing ServiceAccount can cause."""
 
 
 class SaveStatus(Protocol):
@@ -49,22 +54,28 @@ class SaveStatus(Protocol):
 
 async def finalize(ctx: ReconcileContext, state: ParentState, hooks: Hooks, save: SaveStatus) -> Result:
     """Prune the targets of a deleted parent. The finalizer is removed after the last one."""
-    library = not state.parent.traits.in_controller
-    outlives_finalizer = library and state.records  # the operator's own finalizer may keep such an owner alive
+    is_library_owner = not state.parent.traits.in_controller
+    outlives_finalizer = is_library_owner and state.records  # the operator's own finalizer may keep such an owner alive
     if state.parent.kind.finalizer not in state.parent.finalizers and not outlives_finalizer:
         return Result(finished=True)
+
+    # 1. Prune, and then wait for the targets that remain, or give them up.
     result = await hooks.finalize(ctx, state, partial(save, working=True))
     result.merge(await give_up_without_account(ctx, state))
     result.merge(poll_removals(ctx, state))
     result.merge(give_up_on_finalizers(ctx, state))
-    if confirmed_records(state.parent, state.records):  # the annotation came before the deletion
+    if confirmed_records(state.parent, state.records):  # the annotation already confirms a deletion that has just begun to wait
         result.requeue(WHOLE)
+
+    # 2. Report why the parent stays, or remove its finalizer.
     if problem := cordon(state.parent, state.parent.namespace, ctx.scheduler.plan_context(state.parent).tenancy):
-        await save(parent_problem=problem)
+        await save(parent_problem=problem)  # its namespace is cordoned
         return result
-    if state.records or library:
+    if state.records or is_library_owner:
         await save()
-    return result if state.records else await finish(ctx, state)
+    if state.records:
+        return result
+    return await finish(ctx, state)
 
 
 def give_up_on_finalizers(ctx: ReconcileContext, state: ParentState) -> Result:
@@ -73,7 +84,8 @@ def give_up_on_finalizers(ctx: ReconcileContext, state: ParentState) -> Result:
     Otherwise one tenant could block the deletion of the parent, and a revert could not create it again for any namespace.
     A binding that still grants access to people keeps its record, so that the parent goes on reporting it.
     """
-    result, since = Result(), state.retries.polling_since
+    result = Result()
+    since = state.retries.polling_since
     if since is None or not leaves_data(state.parent):
         return result
     deleted = parse_time(state.parent.object["metadata"]["deletionTimestamp"])
@@ -83,7 +95,8 @@ def give_up_on_finalizers(ctx: ReconcileContext, state: ParentState) -> Result:
         return result
 
     terminating = state.records.with_reason(Reason.TERMINATING)
-    if keys := sorted(record.key for record in terminating if _is_being_deleted(record) and record.key not in state.revocations):
+    keys = sorted(record.key for record in terminating if _is_being_deleted(record) and record.key not in state.revocations)
+    if keys:
         note = f"finalizers keep deleted targets in force: remove them from {some([str(key) for key in keys])}"
         ctx.observer.event(state.parent, "Warning", Reason.TARGETS_LEFT_BEHIND, note)
     for key in keys:
@@ -102,17 +115,19 @@ async def give_up_without_account(ctx: ReconcileContext, state: ParentState) -> 
     names = sorted(frozenset[str]().union(*by_accounts))
     state.note_missing_accounts([name for name in names if await _is_missing(ctx, name)], now)
 
-    since = state.missing_accounts
-    if since and ctx.scheduler.plan_context(state.parent).keeps_roles(state.parent):
-        # The binding of the prune role works without the ServiceAccount, so only the denied targets are given up. The others
-        # go on waiting, as for a confirmation or another parent.
-        by_accounts = {names: [each for each in records if each.reason in _DENIED] for names, records in by_accounts.items()}
+    missing_since = state.missing_accounts
+    if missing_since and ctx.scheduler.plan_context(state.parent).keeps_roles(state.parent):
+        # The parent still has a role for pruning, whose binding works without the ServiceAccount. So only the denied targets
+        # are given up. The others go on waiting, as for a confirmation or another parent.
+        by_accounts = {accounts: _only_denied(records) for accounts, records in by_accounts.items()}
         result.requeue_after(WHOLE, ctx.settings.account_grace)
+
     for accounts, records in by_accounts.items():
-        if not records or not accounts or not accounts <= since.keys():
+        all_are_missing = bool(accounts) and accounts <= missing_since.keys()
+        if not records or not all_are_missing:
             continue
         cause = f"ServiceAccount {' and '.join(sorted(accounts))} does not exist"
-        deadline = max(since[name] for name in accounts) + timedelta(seconds=ctx.settings.account_grace)
+        deadline = max(missing_since[name] for name in accounts) + timedelta(seconds=ctx.settings.account_grace)
         if now >= deadline:
             _leave_behind(ctx, state, records, cause)
             continue
@@ -120,22 +135,32 @@ async def give_up_without_account(ctx: ReconcileContext, state: ParentState) -> 
             f"{cause}: create it again with its permissions, or Copyhold leaves the target behind at {format_time(deadline)}"
             f"{see_rbac(state.parent.argument)}"
         )
-        for record in records:
-            if record.reason == Reason.CONFIRMATION_PENDING:  # the digest of the confirmation depends on this reason
-                state.put(record.key, replace(record, message=message))
-            elif not _is_being_deleted(record):
-                state.put(record.key, replace(record, ok=False, reason=Reason.ACCOUNT_MISSING, message=message))
+        _report_missing_account(state, records, message)
         result.requeue_after(WHOLE, (deadline - now).total_seconds())
     return result
+
+
+def _only_denied(records: Iterable[Record]) -> list[Record]:
+    return [record for record in records if record.reason in _DENIED]
+
+
+def _report_missing_account(state: ParentState, records: Iterable[Record], message: str) -> None:
+    for record in records:
+        if record.reason == Reason.CONFIRMATION_PENDING:  # the digest of the confirmation depends on this reason
+            state.put(record.key, replace(record, message=message))
+        elif not _is_being_deleted(record):
+            state.put(record.key, replace(record, ok=False, reason=Reason.ACCOUNT_MISSING, message=message))
 
 
 async def _remaining_by_accounts(ctx: ReconcileContext, state: ParentState) -> dict[frozenset[str], list[Record]]:
     """The targets that could not be pruned, by the ServiceAccounts that could prune them."""
     proposal = await propose_nothing(ctx.scheduler.plan_context(state.parent), state.parent, {}, PlanRequest(ctx.clock.now()))
+    spec_account = proposal.plan.owner.account  # the empty plan serves only to resolve it
+
     by_accounts: dict[frozenset[str], list[Record]] = {}
     for record in state.records.values():
         if not record.gone and record.reason not in _TRANSIENT:
-            accounts = frozenset({proposal.plan.owner.account, record.account} - {""})
+            accounts = frozenset({spec_account, record.account} - {""})
             by_accounts.setdefault(accounts, []).append(record)
     return by_accounts
 
@@ -157,7 +182,6 @@ def _is_being_deleted(record: Record) -> bool:
 
 async def prune_without_finalizer(ctx: ReconcileContext, state: ParentState, last: Parent, prune: Prune) -> None:
     """Prune the targets of a parent that was deleted while it had no finalizer. Nothing can be saved, so there is one attempt."""
-
     metadata = {"deletionTimestamp": format_time(ctx.clock.now())} | last.object["metadata"]
     state.use(Parent(last.kind, last.object | {"metadata": metadata}))
     await record_choices(ctx, state)

@@ -15,7 +15,7 @@ Prune = Callable[[ReconcileContext, ParentState, Save], Awaitable[Result]]
 """Prunes the targets of a deleted parent. The records that remain are retried."""
 
 
-async def nothing(_ctx: ReconcileContext, _state: ParentState) -> None:
+async def adopt_nothing(_ctx: ReconcileContext, _state: ParentState) -> None:
     """Adopt nothing: no other controller has managed these parents."""
 
 
@@ -25,7 +25,7 @@ class Hooks:
 
     report: Callable[[StatusInput], Manifest] = report  # builds the status, with a Ready condition
     finalize: Prune = prune_all
-    adopt: Callable[[ReconcileContext, ParentState], Awaitable[None]] = nothing  # records another controller's objects
+    adopt: Callable[[ReconcileContext, ParentState], Awaitable[None]] = adopt_nothing  # records another controller's objects
 
 
 NATIVE = Hooks()

@@ -14,8 +14,8 @@ class Interruption:
     def __init__(self, scheduler: Scheduler, state: ParentState) -> None:
         self._scheduler = scheduler
         self._started = state.parent
-        self._was_interrupted = state.was_interrupted
-        self._compared: Parent | None = state.parent
+        self._was_interrupted = state.was_interrupted  # the previous reconcile
+        self._compared: Parent | None = state.parent  # the cached version that `is_due` has seen last
         self._is_due = False
 
     def is_due(self) -> bool:

@@ -1,4 +1,8 @@
-"""The loop of a reconcile: asks `next_step` what to do, and starts that step."""
+"""The loop of a reconcile: asks `next_step` what to do, and starts that step.
+
+`PlanBatch`, `Write` and `Prune` run as tasks, so that several batches overlap. Their results arrive in one queue, together
+with the units that a watch has triggered meanwhile. `next_step` gets one arrival at a time.
+"""
 
 import asyncio
 from collections.abc import Awaitable, Callable
@@ -40,7 +44,7 @@ class Loop:
                         result = await self._next_result()
                     case Widen() | CheckBudget():
                         result = await self._attempt(step)
-                    case _:
+                    case _:  # it runs in the background, so ask for another step at once
                         self._start(step)
                         result = None
         finally:
@@ -61,7 +65,7 @@ class Loop:
             return Failed(error, step.batch if isinstance(step, PlanBatch | Write) else None)
 
     async def _next_result(self) -> StepResult:
-        # Batches without any write must not delay an urgent unit either.
+        # Triggers are collected before each write. Collect them here too, because a batch may have no write at all.
         if self._arrivals.empty() and any(batch.is_one_of_several for batch in self._agenda.running):
             self._collect_triggers()
 
@@ -72,18 +76,21 @@ class Loop:
         return arrival.result()
 
     def _before_write(self) -> bool:
+        """The `Stopped` of the steps. Each call is also a chance to notice urgent units."""
         self._collect_triggers()
         return self._interrupted()
 
     def _collect_triggers(self) -> None:
-        """Take the triggered units from the queue. The others stay there for the next reconcile."""
+        """Take those triggered units from the controller's queue that may start now. The others wait for the next reconcile."""
         if not self._agenda.accepts_triggers:
             return
         if units := self._scheduler.urgent(self._state.parent, self._may_start):
             self._arrivals.put_nowait(Triggered(units))
 
     def _may_start(self, unit: str) -> bool:
-        return self._agenda.is_free(unit) and self._state.in_flight.isdisjoint(self._state.records.of((unit, SHARED)))
+        """Whether no running batch has the unit, and none of its targets and no shared target is being written."""
+        state = self._state
+        return self._agenda.is_free(unit) and state.in_flight.isdisjoint(state.records.of((unit, SHARED)))
 
     async def _cancel_tasks(self) -> None:
         for task in self._tasks:

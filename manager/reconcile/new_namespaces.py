@@ -1,6 +1,8 @@
-"""Applies the targets of new namespaces before the first reconcile of a large parent, which has to check all the others.
+"""Applies the targets of new namespaces before the first reconcile of a large parent.
 
-That reconcile is then queued behind the other parents, and moves ahead if a watch finds drift meanwhile.
+After a start of the controller, the first reconcile of a large parent checks all its targets, which takes long.
+The namespaces that were created meanwhile get their targets first. The full reconcile is then queued behind the other
+parents, and moves ahead if a watch finds drift.
 """
 
 from copyhold.apis.problems import Problem
@@ -19,7 +21,7 @@ from copyhold.policy.agenda.steps import PlanBatch, Write
 
 
 def find_new_namespaces(ctx: ReconcileContext, state: ParentState) -> frozenset[str]:
-    """The `new_namespaces` of a Ready parent that was just loaded, unless they are more than one batch."""
+    """The namespaces without a record, for a Ready parent that was just loaded. Empty if they are more than one batch."""
     parent = state.parent
     if not parent.traits.has_groups or parent.cordoned:
         return frozenset()
@@ -47,7 +49,8 @@ async def apply_new_namespaces(ctx: ReconcileContext, state: ParentState, units:
     steps = Steps(ctx, state, state.parent.intent(), Waves(ctx, state), save, units)
     state.begin_batches()
     async with revoking_if_slow(ctx, state, interruption):
-        planned = await steps.perform(PlanBatch(Batch(units, urgent=True, is_one_of_several=True)), interruption.is_due)
+        batch = Batch(units, urgent=True, is_one_of_several=True)
+        planned = await steps.perform(PlanBatch(batch), interruption.is_due)
         if isinstance(planned, Planned):
-            await steps.perform(Write(planned, 0), interruption.is_due)
+            await steps.perform(Write(planned, following=0), interruption.is_due)
     state.use_saved_parent()

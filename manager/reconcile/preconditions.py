@@ -29,16 +29,18 @@ async def _impersonation_problem(run: Run) -> Problem | None:
     except Problem:  # `_checked_intent` reports it
         return None
 
-    fresh = bool(run.request) or run.state.ready[0] == "False"
+    is_failing = run.state.ready[0] == "False"
+    fresh = bool(run.request) or is_failing  # then a cached answer is not enough
     if not accounts.refuses(identity) and await ctx.impersonation.is_allowed(identity, ctx.clock.monotonic(), fresh=fresh):
         return None
+
     choices = accounts if parent.kind.family is Family.NATIVE else Accounts()  # an instance cannot name a ServiceAccount
     message = impersonation_denial(identity, parent.namespace, choices, "spec.serviceAccount")
     return Blocked(Reason.IMPERSONATION_FAILED, message)
 
 
 async def _checked_intent(run: Run, denial: Problem | None) -> Intent:
-    """Raises the first problem. A mistake in the spec comes before the `denial`, and that before a dependency."""
+    """The intent of the parent. Raises the first problem: a mistake in the spec, then the `denial`, then a dependency."""
     state = run.state
     parent = state.parent
     plan_ctx = run.ctx.scheduler.plan_context(parent)

@@ -56,13 +56,15 @@ async def reconcile(
     async with revoking_if_slow(ctx, state, interruption) as revoked:
         request = await accept_request(ctx, state)
         run = Run(ctx, state, hooks, interruption, request.token)
-        result = await _reconcile(run, None if request.token else units)
+        triggered = None if request.token else units  # a user's request to reconcile covers all units
+        result = await _reconcile(run, triggered)
     result.merge(request.retry)
     result.merge(revoked)
     return result
 
 
 async def _reconcile(run: Run, triggered: Units) -> Result:
+    """Reconcile the `triggered` units, or all units if None."""
     ctx = run.ctx
     state = run.state
     parent = state.parent
@@ -107,7 +109,7 @@ async def _reconcile(run: Run, triggered: Units) -> Result:
             raise error
         case ParentBlocked(cause):
             return await reconcile_blocked(run, cause)
-        case _:
+        case _:  # interrupted
             return await run.end_interrupted()
 
 
@@ -124,6 +126,7 @@ async def _complete(run: Run, waves: Waves, steps: StepsResult) -> Result:
     state = run.state
     result = steps.requeues
 
+    # 1. End the withdrawn access in the bindings that the steps have neither applied nor removed.
     if steps.bindings.found or state.revocations:
         access = WithdrawnAccess(current_owner(ctx, state), list(steps.bindings.found.values()))
         ended = await end_withdrawn_access(ctx, state, access)
@@ -131,18 +134,22 @@ async def _complete(run: Run, waves: Waves, steps: StepsResult) -> Result:
         state.revocations = {**unchanged, **ended.remaining}
         result.merge(ended.result)
 
+    # 2. If only new targets were added, and other parents wait, leave the status to a later reconcile without units.
     if steps.report.repeat:
         result.requeue(WHOLE)
     if steps.has_only_added and ctx.scheduler.has_backlog(state.parent) and _can_report_later(state, result):
-        result.requeue(NO_UNIT)  # the status is written after the other parents' targets
+        result.requeue(NO_UNIT)
         return result
 
-    if confirmed_records(state.parent, state.records):  # the annotation came together with the change
+    # 3. Schedule what no watch event will trigger.
+    if confirmed_records(state.parent, state.records):  # the annotation already confirms a deletion that has just begun to wait
         result.requeue(WHOLE)
     result.requeue_after(WHOLE, poll_delay(ctx, state))
     result.merge(poll_removals(ctx, state))
 
-    is_unfinished = bool(state.retries.unwanted) or result.is_repeated
+    # 4. Save the status, together with the next wave.
+    has_delayed_removals = bool(state.retries.unwanted)
+    is_unfinished = has_delayed_removals or result.is_repeated
     if not result.is_repeated:
         run.answer_request()
     result.merge(await waves.report(partial(run.save, working=is_unfinished)))

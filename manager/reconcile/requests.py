@@ -1,4 +1,7 @@
-"""Decides whether a reconcile answers the parent's request to reconcile. It then covers the whole parent."""
+"""Decides whether a reconcile answers a user's request to reconcile. It then covers the whole parent.
+
+A user requests a reconcile by setting an annotation to a new *token*, and waits until the status repeats that token.
+"""
 
 from typing import NamedTuple
 
@@ -22,12 +25,13 @@ class Request(NamedTuple):
 
 
 async def accept_request(ctx: ReconcileContext, state: ParentState) -> Request:
-    """The request that this reconcile can answer.
+    """The request that this reconcile can answer. It is postponed if the cached Tenants and namespaces cannot be confirmed.
 
-    A full reconcile reads its sources from the API server, so only the cached tenancy can be older than the request.
+    A full reconcile reads its sources from the API server, so only that cache can be older than the request.
     """
     token = requested_token(state.parent)
-    if token in ("", state.request.completed or handled_token(state.parent)):
+    answered = state.request.completed or handled_token(state.parent)
+    if not token or token == answered:
         return Request("", Result())
 
     await_tenancy = ctx.scheduler.plan_context(state.parent).await_tenancy

@@ -20,7 +20,7 @@ class Run:
     state: ParentState
     hooks: Hooks
     interruption: Interruption
-    request: str  # the token of the request that it answers, if any
+    request: str  # the token of the user's request to reconcile that it answers, if any
 
     async def save(
         self,
@@ -30,7 +30,11 @@ class Run:
         working: bool = False,
         outside: frozenset[Key] = frozenset(),
     ) -> None:
-        """Save the records together with a status. The keywords are those of `StatusInput`."""
+        """Save the records together with a status.
+
+        `parent_problem` blocks the whole parent, and `outside` has the targets that are pruned in spite of it.
+        `working` means that the reconcile is not complete.
+        """
         await save_status(
             self.ctx,
             self.state,
@@ -52,13 +56,14 @@ class Run:
             self.state.request.completed = self.request
 
     async def end_interrupted(self) -> Result:
-        """End after a change of the parent. The status records that no spec is applied completely."""
+        """End because the parent has changed, and requeue it. The status records that no spec is applied completely."""
         state = self.state
         state.note_interrupted()
         state.put_all(interrupted_removals(state.parent, state.records))
 
-        versions = (self.ctx.scheduler.latest(state.parent), state.inventory.after(state.parent))
-        if not any(map(is_deleted, versions)):
+        cached = self.ctx.scheduler.latest(state.parent)
+        last_response = state.inventory.after(state.parent)
+        if not is_deleted(cached) and not is_deleted(last_response):
             await self.save(working=True)
         state.use_saved_parent()
         return Result({WHOLE: 0.0})

@@ -72,7 +72,7 @@ class Steps:
     intent: Intent
     waves: Waves
     save: Save
-    requested: Units
+    requested: Units  # None in a full reconcile
     _result: Result = field(default_factory=Result)
     _turns: Turns = field(init=False)
     _earlier_failures: dict[str, int] = field(init=False)  # by unit, before this reconcile
@@ -117,6 +117,7 @@ class Steps:
         return StepsResult(report, self._result, self._bindings, has_only_added=has_only_added)
 
     async def _widen(self, extent: Extent) -> Selected | ParentBlocked:
+        """Select the units of this extent, and divide them into batches. A full reconcile first surveys its rollout."""
         if extent is not Extent.REQUESTED:
             self.requested = None
             self._result = Result()
@@ -139,6 +140,7 @@ class Steps:
         return selected
 
     async def _plan(self, batch: Batch) -> Planned | Entangled | ParentBlocked:
+        """Plan one batch. Its removals are returned separately, because they wait for the step "prune"."""
         try:
             proposal = await self._propose(batch.units)
         except Problem as problem:
@@ -152,6 +154,7 @@ class Steps:
         removals = proposal.plan.removals
         staying = set(self.state.records.of(batch.units)).difference(removal.key for removal in removals)
         self.state.retries.keep(staying)
+        # Only an edit can fix an Invalid problem.
         to_retry = [(found.part, found.problem) for found in proposal.problems if not isinstance(found.problem, Invalid)]
         return Planned(batch, _without_removals(proposal.plan), removals, staying, to_retry)
 
@@ -166,7 +169,9 @@ class Steps:
         return proposal if await self.waves.pin_inputs(proposal) else None
 
     def _accept(self, proposal: Proposal, units: Units) -> None:
-        # Only a parent that has hints is triggered by every namespace, so its first hints may have missed a change.
+        """Take a proposal into the state of the parent, the rollout, the watches and the unfinished bindings."""
+        # An `unmatched` hint says why the scope or a filter selects nothing. Only a parent that has such hints is
+        # triggered by every namespace, so its first hints may have missed a change.
         first_hints = proposal.hints.unmatched and not self.state.last_plan.hints.unmatched
         if first_hints and proposal.tenancy is not self._plan_ctx.tenancy:
             self._result.requeue(NO_UNIT)
@@ -180,17 +185,20 @@ class Steps:
         self._bindings.after_plan(proposal, units, self.waves.postpones)
 
     async def _write(self, step: Write, stopped: Stopped) -> Written:
+        """Execute the plan of a batch, without the writes that wait for a wave, would be refused again, or are throttled."""
         state = self.state
-        plan = step.planned.plan
         self._expect_records(step)
-        plan, refusals = await skip_refused(self.ctx.cluster, self._plan_ctx.limit(self.waves.withhold(plan)))
+        plan = self._plan_ctx.limit(self.waves.withhold(step.planned.plan))
+        plan, refusals = await skip_refused(self.ctx.cluster, plan)
         plan, throttled = throttle_repairs(self.ctx, state, plan)
         self._result.merge(throttled)
 
+        # An urgent batch shares the lock for recording, but does not wait for the write slots of the others.
         turns = Turns(self._turns.recording) if step.batch.urgent else self._turns
         again = partial(self._plan_again, step.planned)
         hooks = ApplyHooks(self.save, again, turns=turns, stopped=stopped, is_partial=self.requested is not None)
         self._result.merge(await apply_plan(self.ctx, state, plan, hooks))
+
         self._bindings.after_write(step.planned.plan)
         self._retry([*step.planned.problems, *refusals, *limit_problems(plan)])
         state.retries.reset_unchanged(self._earlier_failures, step.batch.units or ())
@@ -210,15 +218,19 @@ class Steps:
         if step.batch.urgent or not step.batch.is_one_of_several:
             return
         if new := sum(decision.item.record is None for decision in step.planned.plan.decisions):
+            # Assume that each following unit adds as many targets as those of this batch.
             units = len(step.batch.units or ())
             expected = len(self.state.records) + new * (step.following + units) // units
             self.state.inventory.expected = max(self.state.inventory.expected, expected)
 
     async def _plan_again(self, planned: Planned, stale: frozenset[Key]) -> Plan:
+        """Plan the stale targets of a batch again. A removal among them is left to a full reconcile."""
         proposal = await self._propose(planned.batch.units, stale)
         if proposal is None or proposal.plan.removals:
             self._result.requeue(WHOLE)
-        return self.waves.withhold(_without_removals(proposal.plan)) if proposal else planned.plan.having(())
+        if proposal is None:
+            return planned.plan.having(())
+        return self.waves.withhold(_without_removals(proposal.plan))
 
     def _check_budget(self, removals: Collection[Decision]) -> BudgetChecked | Entangled:
         """Count the removals against the delete budget. The records of the blocked ones are saved with the first new targets."""
@@ -234,6 +246,7 @@ class Steps:
         return BudgetChecked(limited.plan.decisions)
 
     async def _prune(self, rendering: CompleteRendering, stopped: Stopped) -> Pruned:
+        """Execute the removals of all batches."""
         state = self.state
         # The early revocation may have pruned some of them.
         plan = self._removal_plan([removal for removal in rendering.removals if removal.key in state.records])

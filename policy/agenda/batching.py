@@ -34,13 +34,16 @@ def batch_size(intent: Intent, records: RecordIndex, layout: Layout) -> int:
     """
     targets = max(BATCH, len(records) // 4) if layout.by is ShardBy.NAME else BATCH
     declared = sum(len(group.targets) + len(group.copies) for group in intent.groups)
-    return max(targets // max(FEWEST, declared, len(records) // max(len(records.units), 1)), 1)
+    recorded = len(records) // max(len(records.units), 1)
+    targets_per_unit = max(FEWEST, declared, recorded)
+    return max(targets // targets_per_unit, 1)
 
 
 def forecast_size(intent: Intent, records: RecordIndex, layout: Layout) -> int:
-    """`batch_size` for the plans that write nothing.
+    """`batch_size` for the plans that write nothing, such as the survey of a rollout.
 
-    They cannot start again with all units. If items of different units may render the same target, all units are one batch.
+    A reconcile starts again with all units if two batches affect each other, but these plans cannot.
+    So if items of different units may render the same target, all units are one batch.
     """
     may_have_rivals = bool(records.elsewhere) and any(group.for_each for group in intent.groups)
     return sys.maxsize if may_have_rivals else batch_size(intent, records, layout)
@@ -56,8 +59,10 @@ def next_batch(waiting: Iterable[str], size: int) -> frozenset[str]:
     units = list(islice(waiting, most + 1))
     if len(units) <= most:
         return frozenset(units)
+
+    # `shard_order` is a string of bits, and TargetRecords differ in the highest ones. So cut where the highest bit changes.
     positions = [int(shard_order(unit), 2) for unit in units[fewest - 1 :]]
-    gaps = [(before ^ after).bit_length() for before, after in pairwise(positions)]  # shards differ in the highest bits
+    gaps = [(before ^ after).bit_length() for before, after in pairwise(positions)]
     return frozenset(units[: fewest + gaps.index(max(gaps))])
 
 
@@ -87,16 +92,19 @@ def adds_target(decision: Decision) -> bool:
 def as_shared(
     desired: dict[Key, Desired], records: RecordIndex, frozen: frozenset[str], *, whole: bool, kept: Set[Key] = frozenset()
 ) -> dict[Key, Desired]:
-    """Mark a target as shared if it also belongs to a unit that is not rendered now: a frozen one, or one outside this plan.
+    """Mark a target as shared if it also belongs to a unit that is not rendered now.
 
+    Such a unit is `frozen`, or is outside this plan if that is not of the `whole` parent.
     The `kept` targets also belong to a unit that has failed.
     """
-    others = frozenset() if whole and not frozen else frozen | {SHARED}
+    renders_all_units = whole and not frozen
+    others = frozenset() if renders_all_units else frozen | {SHARED}
     if not others and not kept:
         return desired
     marked = dict(desired)
     for key, target in desired.items():
         if key in kept or (key in records and records[key].unit in others):
+            # A shared target names a Tenant only if the rendering and the record agree on it.
             tenant = target.tenant if target.tenant == records[key].tenant else ""
             item = target.item if target.item == records[key].item else shared_by(target, (target.item, records[key].item))
             marked[key] = replace(target, unit=SHARED, tenant=tenant, item=item)
@@ -116,7 +124,8 @@ def concerns_others(desired: Mapping[Key, Desired], records: RecordIndex, units:
     applied = {key: (records[key].payload, records[key].policy) for key in records.of((SHARED,))}
     if SHARED in units or shared != applied:
         return True
-    return not all(is_among(records[key], units) for key in desired if key in records and key not in shared)
+    recorded = (records[key] for key in desired if key in records and key not in shared)
+    return not all(is_among(record, units) for record in recorded)
 
 
 def concerns_budget(limited: LimitedPlan, records: RecordIndex, units: frozenset[str]) -> bool:
@@ -125,20 +134,3 @@ def concerns_budget(limited: LimitedPlan, records: RecordIndex, units: frozenset
     if limited.records or any(is_among(record, units) for record in blocked):
         return True
     return bool(blocked and limited.plan.removals)
-
-
-STEP_UNITS = 8
-STEP_BYTES = 4 << 20
-"""The most units whose lists are read at a time, and the intended size of these lists together."""
-
-
-def lists_own_namespace(intent: Intent) -> bool:
-    """Whether a context or a `forEach` may list the namespace of each unit."""
-    # A namespace with "{" is a template, and may render to the namespace of the unit.
-    lists = (query for group in intent.groups for query in (*group.context, group.for_each) if query and not query.name)
-    return any(not query.namespace or ("{" in query.namespace and intent.rollout is None) for query in lists)
-
-
-def units_per_step(units: int, size: int) -> int:
-    """How many units are read next, after the lists of `units` had `size` bytes."""
-    return max(min(units * STEP_BYTES // (size + 1), 2 * units, STEP_UNITS), 1)

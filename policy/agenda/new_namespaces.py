@@ -15,7 +15,13 @@ def new_namespaces(intent: Intent, world: Tenancy, recorded: Set[str], *, reserv
     """
     if intent.scope.kind not in BY_NAMESPACE or intent.rollout is not None:
         return frozenset()
+
+    # A selected namespace is served if at least one group renders for it.
     units = select(intent, world, reserved=reserved).units.values()
     served = frozenset(unit.key for unit in units if any(serves(group, unit, world) for group in intent.groups))
-    left = (world.namespaces.get(unit) for unit in recorded - served - {SHARED})
-    return frozenset() if any(namespace and not terminating(namespace) for namespace in left) else served - recorded
+
+    for unit in recorded - served - {SHARED}:
+        namespace = world.namespaces.get(unit)
+        if namespace and not terminating(namespace):  # it has left the scope, and still exists
+            return frozenset()
+    return served - recorded

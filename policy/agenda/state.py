@@ -1,4 +1,8 @@
-"""The work that remains in a reconcile, and how each result changes it."""
+"""The work that remains in a reconcile, and how each result changes it.
+
+An `Agenda` is immutable: `after` returns the next one. A large parent writes its existing units first and collects their
+removals. The units with new targets, which are *growing*, wait until the delete budget has counted those removals.
+"""
 
 from collections.abc import Iterable, Mapping
 from dataclasses import field, replace
@@ -123,6 +127,7 @@ def after(agenda: Agenda, result: StepResult) -> Agenda:
 
 
 def _after_selection(agenda: Agenda, selected: Selected) -> Agenda:
+    """A small parent is one batch. Of a large one, the drifted units come first, and the new units last."""
     if not selected.batched_units:
         return replace(agenda, phase=Phase.COLLECTING, ready=Batch(selected.units))
 
@@ -162,6 +167,7 @@ def _after_plan(agenda: Agenda, planned: Planned) -> Agenda:
 
 
 def _waits_for_budget(agenda: Agenda, planned: Planned) -> bool:
+    """Whether a batch adds targets before the budget is checked. A unit that joined during this reconcile need not wait."""
     if agenda.phase is not Phase.COLLECTING or not agenda.batched_units:
         return False
     growing = {decision.source.unit for decision in planned.plan.decisions if adds_target(decision)}
@@ -176,6 +182,7 @@ def _after_budget(agenda: Agenda, checked: BudgetChecked) -> Agenda:
 
 
 def _after_trigger(agenda: Agenda, units: frozenset[str]) -> Agenda:
+    """Triggered units are urgent. If they are more than one batch, they join the current units, while there are any."""
     backlog = agenda.backlog
     if backlog.current and len(units) > agenda.batch_size:
         return replace(agenda, backlog=backlog.appended(units))
@@ -183,6 +190,7 @@ def _after_trigger(agenda: Agenda, units: frozenset[str]) -> Agenda:
 
 
 def _after_problem(agenda: Agenda, result: Entangled | ParentBlocked | Failed) -> Agenda:
+    """A problem stops the reconcile, unless only the plan of an urgent batch was entangled or blocked."""
     batch = result.batch
     if batch is None:
         return _stopped(replace(agenda, phase=Phase.DONE), result)

@@ -121,6 +121,7 @@ def _is_busy(agenda: Agenda) -> bool:
 
 
 def _wind_down(agenda: Agenda) -> tuple[Agenda, Step]:
+    """After a stop, wait for the running steps. Then start again with more units, or report."""
     if _is_busy(agenda):
         return agenda, Wait()  # so that no response is lost
     if isinstance(agenda.stop, Entangled):
@@ -130,6 +131,7 @@ def _wind_down(agenda: Agenda) -> tuple[Agenda, Step]:
 
 
 def _write(agenda: Agenda, planned: Planned) -> tuple[Agenda, Step]:
+    """Write a planned batch. If it is the only one, its plan has all removals, so the budget is checked first."""
     if agenda.phase is Phase.COLLECTING and not agenda.batched_units:
         return agenda, CheckBudget(agenda.removals.values())
     running = agenda.running | {planned.batch}
@@ -151,6 +153,7 @@ def _current_batch(agenda: Agenda) -> Batch | None:
 
 
 def _next_phase(agenda: Agenda) -> tuple[Agenda, Step]:
+    """No batch runs or waits: check the budget, then prune, and then report."""
     if agenda.phase is Phase.COLLECTING:
         return agenda, CheckBudget(agenda.removals.values())
     may_prune = agenda.phase is Phase.GROWING and not agenda.urgent_plan_failed

@@ -1,4 +1,8 @@
-"""The work of a reconcile, which is the whole parent or a set of parts, and the rule that widens it."""
+"""The work of a reconcile, which is the whole parent or a set of parts, and the rule that widens it.
+
+The queue names each part with a string. `work_of` parses these names, `widen` adds the parts that must be planned with them,
+and `names_of` converts the result back. For example, an item whose target another item renders too widens to its unit.
+"""
 
 from collections.abc import Callable, Iterable, Set
 from dataclasses import dataclass
@@ -46,23 +50,35 @@ def widen(work: Work, coupling: Coupling) -> Work:
     """The smallest work that contains this one, and that can be planned by itself."""
     if work is ALL or coupling.all_units:
         return ALL
+
+    # 1. An item that any unit may have becomes one part in each selected unit, unless these are too many.
     common = {item for unit, item in work if unit is ALL and item is not ALL}
     if common and (coupling.common_items or len(common) * len(coupling.selected) > MAX_ITEMS):
         return ALL
-
     items = {(unit, item) for unit, item in work if unit is not ALL and item is not ALL}
     items |= {(unit, item) for item in common for unit in coupling.selected}
+
+    # 2. An item that cannot be planned by itself becomes its whole unit.
     units = {unit for unit, item in work if item is ALL}.union(coupling.waiting)
     needs_units = coupling.all_items or len(items) > MAX_ITEMS
     units |= {unit for unit, _ in items if needs_units or coupling.is_entangled(unit) or unit not in coupling.selected}
-    return frozenset(map(Part, units)).union(Part(unit, item) for unit, item in items if unit not in units)
+
+    single_items = (Part(unit, item) for unit, item in items if unit not in units)
+    return frozenset(map(Part, units)).union(single_items)
 
 
 def work_of(names: Iterable[str] | None) -> Work:
     """The work for the names in the queue."""
     if names is None:
         return ALL
-    return frozenset(Part(ALL if item and unit == ANY_UNIT else unit, item or ALL) for unit, item in map(split_part, names))
+    return frozenset(map(_part_of, names))
+
+
+def _part_of(name: str) -> Part:
+    unit, item = split_part(name)
+    if not item:
+        return Part(unit)
+    return Part(ALL if unit == ANY_UNIT else unit, item)
 
 
 def names_of(work: Work) -> frozenset[str] | None:

@@ -15,7 +15,10 @@ from copyhold.policy.prune.evidence import NO_APPLIES
 async def prune_all(
     ctx: ReconcileContext, state: ParentState, write: Save, *, fresh: bool = False, adjust: Callable[[Plan], Plan] | None = None
 ) -> Result:
-    """Prune every target in the inventory. `fresh` reads the targets first, and `adjust` edits the judged plan."""
+    """Prune every target in the inventory, and end the access in the bindings that remain.
+
+    `write` saves the records. `fresh` reads the targets first, and `adjust` edits the plan after the gates.
+    """
     state.want(frozenset())
     plan = await plan_removals(ctx, state, frozenset(state.records) if fresh else None)
     result = await prune(ctx.without_delay(), state, plan, write, NO_APPLIES, adjust=adjust)

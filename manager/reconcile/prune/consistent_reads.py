@@ -1,4 +1,8 @@
-"""Confirms the reason for a batch of removals with consistent reads, because a cache is no proof."""
+"""Confirms the reason for a batch of removals with consistent reads, because a cache is no proof.
+
+For example, the cache shows that a namespace has lost the label that the parent selects, but the label is back already.
+So the tenancy, which is the namespaces and Tenants, is read again, and the units whose inputs differ are rendered again.
+"""
 
 from datetime import datetime
 from functools import partial
@@ -20,46 +24,62 @@ from copyhold.policy.tenancy import Tenancy, Unit
 async def confirm_removals(
     plan_ctx: PlanContext, parent: Parent, plan: Plan, planned: Tenancy, now: datetime
 ) -> tuple[PlanContext, set[Key]]:
-    """The context with the current tenancy, and the removals that it contradicts. No removal is older than `planned`."""
+    """Return the context with the current tenancy, and the removals that it contradicts.
+
+    `planned` is the cached tenancy from before the first of these removals was planned.
+    """
     records = [removal.item.record for removal in plan.removals if removal.item.record]
     risks_data = any(map(has_data, records))
-    names = {parent.namespace, *(record.key.namespace for record in records)} - {""}
-    if plan_ctx.refresh is None:
+    namespaces = {parent.namespace, *(record.key.namespace for record in records)} - {""}
+    if plan_ctx.refresh is None:  # the tenancy is not from a cache
         return plan_ctx, set()
 
+    # 1. No tenancy can contradict a parent that is deleted or has no scope. The claims of other parents on data still need it.
     intent = None if parent.deleting else parent.intent()
-    if intent is None or intent.scope.kind == ScopeKind.NONE:  # it renders without the tenancy, but other parents' claims need it
-        return await plan_ctx.refresh(names, all_tenants=True) if risks_data else plan_ctx, set()
+    if intent is None or intent.scope.kind == ScopeKind.NONE:
+        if risks_data:
+            return await plan_ctx.refresh(namespaces, all_tenants=True), set()
+        return plan_ctx, set()
 
-    left = list(filter(departures(intent, planned, plan_ctx.reserved), records))
+    # 2. Read the namespaces and Tenants on which these removals depend.
+    departed = list(filter(departures(intent, planned, plan_ctx.reserved), records))
     by_tenant = intent.scope.kind == ScopeKind.TENANT
-    of_any_namespace = any(_is_of_any_namespace(record, by_tenant=by_tenant) for record in records)
-    names |= {record.unit for record in records if record.item and record.unit and not by_tenant}
-    names |= {item_key(record.item).namespace for record in records} - {""}
-    current = await plan_ctx.refresh(None if of_any_namespace else names, all_tenants=risks_data or by_tenant or bool(left))
+    needs_all_namespaces = any(_is_of_any_namespace(record, by_tenant=by_tenant) for record in records)
+    needs_all_tenants = risks_data or by_tenant or bool(departed)
+    if not by_tenant:  # each unit is a namespace
+        namespaces |= {record.unit for record in records if record.item and record.unit}
+    namespaces |= {item_key(record.item).namespace for record in records} - {""}
+    current = await plan_ctx.refresh(None if needs_all_namespaces else namespaces, all_tenants=needs_all_tenants)
     if current.tenancy is planned:
         return current, set()
 
+    # 3. The cache was behind. Find the units that are back in the scope, and render the changed units again.
     has_left = departures(intent, current.tenancy, plan_ctx.reserved)
-    returned = {record.key for record in left if not has_left(record)}
+    returned = {record.key for record in departed if not has_left(record)}
     keys = {record.key for record in records} - returned
     is_changed = partial(_is_changed, planned, current.tenancy)
-    found = await sample(current, parent, intent, intent.groups, keys, now, is_changed)
+    rendered = await sample(current, parent, intent, intent.groups, keys, now, is_changed)
 
-    # A tenant that keeps changing and fails to render must not keep the access in other units.
-    doubtful = {record.key for record in records if has_data(record) or unit_for(intent, record.key)}
-    return current, returned.union(found.desired, doubtful.intersection(found.unknown))
+    # 4. If that fails, only data stays, and a target that just one unit can render.
+    # Otherwise a tenant that keeps changing and fails to render could keep the access in other units.
+    kept_by_failure = {record.key for record in records if has_data(record) or unit_for(intent, record.key)}
+    return current, returned.union(rendered.desired, kept_by_failure.intersection(rendered.unknown))
 
 
 def _is_of_any_namespace(record: Record, *, by_tenant: bool) -> bool:
-    """Whether all namespaces must be read. That is too costly for each deleted item, unless its target is data."""
-    is_central = bool(record.item) and item_key(record.item).namespace != record.key.namespace
-    if is_central and has_data(record):
+    """Whether any namespace may render the target, so that all must be read.
+
+    That is also so if its item is in another namespace. Reading all for each deleted item is too costly, except for data.
+    """
+    has_item_elsewhere = bool(record.item) and item_key(record.item).namespace != record.key.namespace
+    if has_item_elsewhere and has_data(record):
         return True
     return not by_tenant and (record.cluster_scoped or record.unit == SHARED)
 
 
 def _is_changed(planned: Tenancy, current: Tenancy, unit: Unit) -> bool:
+    """Whether the unit's namespace or Tenant differs between the two tenancies."""
+
     def inputs(world: Tenancy) -> object:
         if not unit.namespace:
             return world.tenants.get(unit.tenant), world.members(unit.tenant)

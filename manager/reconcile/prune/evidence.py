@@ -1,4 +1,8 @@
-"""Gathers the evidence for the removals of a plan, and passes them through the gates. It only reads."""
+"""Gathers the evidence for the removals of a plan, and passes them through the gates. It only reads.
+
+A gate is a pure rule that can postpone a removal or turn it into an orphan. Some gates need evidence that takes requests,
+such as the contents of a *container*: a Namespace or a CRD, whose deletion deletes other objects too.
+"""
 
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
@@ -42,7 +46,9 @@ async def gather(plan_ctx: PlanContext, plan: Plan, inventory: InventoryView, ap
     """The evidence for the first gates. `pass_gates` reads the rest. Raises the problems of reading."""
     parent = inventory.parent
     bindings = [removal for removal in plan.removals if removal.verb != Verb.ORPHAN and is_binding(removal.key)]
-    subjects = await read_subjects(plan_ctx.reader, plan.owner, bindings) if plan.owner.traits.has_groups else {}
+    subjects = {}
+    if plan.owner.traits.has_groups:
+        subjects = await read_subjects(plan_ctx.reader, plan.owner, bindings)
     return Evidence(
         inventory=inventory,
         applies=applies,
@@ -83,12 +89,19 @@ async def pass_gates(plan_ctx: PlanContext, plan: Plan, evidence: Evidence, gate
 
 
 async def _contents(others: OtherContents, read: Read, plan: Plan, inventory: InventoryView) -> dict[Key, list[Content]]:
+    """For each container that the plan deletes, the objects in it that must stay. A failed read counts as such an object."""
     containers = {removal.key for removal in plan.removals if deletes_container(removal)}
     if not containers:
         return {}
-    found = list(_own_contents(containers, plan, inventory)) if read is Read.RECORDED_CONTENTS else []
+
+    found: list[Content] = []
+    if read is Read.RECORDED_CONTENTS:
+        found += _own_contents(containers, plan, inventory)
     try:
-        found += await (others.recorded(containers) if read is Read.RECORDED_CONTENTS else others.unrecorded(containers))
+        if read is Read.RECORDED_CONTENTS:
+            found += await others.recorded(containers)
+        else:
+            found += await others.unrecorded(containers)
     except Problem as problem:
         found += [Content(key, Stay.WAITING, f"objects that cannot be checked ({problem})") for key in containers]
 
@@ -99,6 +112,7 @@ async def _contents(others: OtherContents, read: Read, plan: Plan, inventory: In
 
 
 def _own_contents(containers: set[Key], plan: Plan, inventory: InventoryView) -> Iterable[Content]:
+    """This parent's targets in the containers that must stay."""
     decisions = {decision.key: decision for decision in plan.decisions}
     for container, record in recorded_in(inventory.records, containers):
         if stay := why_own_stays(record, decisions.get(record.key), inventory.leaving):
@@ -108,18 +122,22 @@ def _own_contents(containers: set[Key], plan: Plan, inventory: InventoryView) ->
 async def _in_deletable_container(plan_ctx: PlanContext, plan: Plan, records: Mapping[Key, Record]) -> dict[Key, bool]:
     """For each orphan, whether a parent may delete its Namespace or CRD later, and would search for it then."""
     orphans = {removal.key: removal for removal in plan.removals if removal.verb == Verb.ORPHAN}
-    containers = {key: containers_of(key, orphan.source.resource) if is_searched(key) else [] for key, orphan in orphans.items()}
+    containers = {key: containers_of(key, orphan.source.resource) for key, orphan in orphans.items() if is_searched(key)}
+
+    # A parent may delete a container that it has created, unless it orphans that too.
     deletable = set()
-    for key in set[Key]().union(*containers.values()):
-        parents = await _creators(plan_ctx, plan.owner, key)
-        if key in orphans or (key in records and records[key].policy.deletion is Deletion.ORPHAN):
+    for container in set[Key]().union(*containers.values()):
+        parents = await _creators(plan_ctx, plan.owner, container)
+        has_orphan_policy = container in records and records[container].policy.deletion is Deletion.ORPHAN
+        if container in orphans or has_orphan_policy:
             parents.discard(plan.owner.parent)
         if parents:
-            deletable.add(key)
-    return {key: not deletable.isdisjoint(containers[key]) for key in orphans}
+            deletable.add(container)
+    return {key: not deletable.isdisjoint(containers.get(key, ())) for key in orphans}
 
 
 async def _creators(plan_ctx: PlanContext, owner: Owner, container: Key) -> set[str]:
+    """The UIDs of the parents that have created a Namespace or a CRD."""
     found = None
     if container[:2] == NAMESPACE:
         found = plan_ctx.tenancy.namespaces.get(container.name)

@@ -1,4 +1,8 @@
-"""Finds out, without a write, what a full reconcile would do about the bindings of a parent."""
+"""Finds out, without a write, what a full reconcile would do about the bindings of a parent.
+
+The result shows the withdrawn access of a parent whose steps do not reach their pruning, because it is blocked,
+cordoned, queued or slow. The units are planned in batches, and only the decisions about bindings and the removals are kept.
+"""
 
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
@@ -36,18 +40,18 @@ class BindingForecast:
 
     owner: Owner
     tenancy: Tenancy
-    bindings: list[Decision] = field(default_factory=list)  # see `unfinished_bindings`
+    bindings: list[Decision] = field(default_factory=list)  # those that differ from their manifests, or have none
     removals: list[Decision] = field(default_factory=list)  # of all kinds, for the delete budget; none without a binding
     has_left: Callable[[Record], bool] = lambda _record: False  # whether a target's unit has left the scope
     postponed: Callable[[Decision], bool] = lambda _decision: False  # whether it waits for its wave
     waves: Waves | None = None  # the rollout from which `postponed` comes; a blocked parent continues it with `pace_access`
 
     def split(self, plan: Plan) -> tuple[Plan, Plan]:
-        """The decisions that any blocked parent executes, and the removals in units that are still in the scope."""
-        inside = {removal.key for removal in plan.removals if removal.item.record and not self.has_left(removal.item.record)}
-        inside.intersection_update(removal.key for removal in self.removals)
-        outside = plan.having(decision for decision in plan.decisions if decision.key not in inside)
-        return outside, plan.having(removal for removal in plan.removals if removal.key in inside)
+        """Split the plan of a blocked parent. The second part has this forecast's removals in units that are still selected."""
+        in_scope = {removal.key for removal in plan.removals if removal.item.record and not self.has_left(removal.item.record)}
+        in_scope.intersection_update(removal.key for removal in self.removals)
+        others = plan.having(decision for decision in plan.decisions if decision.key not in in_scope)
+        return others, plan.having(removal for removal in plan.removals if removal.key in in_scope)
 
     def unfinished(self, decision: Decision) -> Unfinished:
         """A decision that is not executed now, with the cause for which a full reconcile would skip it too, if any."""
@@ -57,7 +61,7 @@ class BindingForecast:
 
 
 async def forecast_bindings(ctx: ReconcileContext, state: ParentState, *, can_render: bool = True) -> BindingForecast:
-    """Plan all units without changing a target or a record."""
+    """Plan all units without changing a target or a record. Without a rendering, it knows only which units have left."""
     plan_ctx = ctx.scheduler.plan_context(state.parent)
     forecast = BindingForecast(owner_of(state.parent, state.last_plan.identity), plan_ctx.tenancy)
     if not has_bindings(state):
@@ -79,11 +83,14 @@ async def forecast_bindings(ctx: ReconcileContext, state: ParentState, *, can_re
 
 
 async def _plan_all(ctx: ReconcileContext, state: ParentState, intent: Intent) -> BindingForecast:
+    """Plan all units in batches, and combine their decisions. Raises the problems that block the parent."""
     plan_ctx = ctx.scheduler.plan_context(state.parent)
-    if plan_ctx.memory is not None:  # a revocation has the same limit, but waits for no other plan
+    if plan_ctx.memory is not None:  # take the same memory limit, but do not wait for other plans to free it
         plan_ctx = replace(plan_ctx, memory=PlanMemory(plan_ctx.memory.most))
     units = sorted(all_units(plan_ctx, state, intent))
     size = forecast_size(intent, state.records, state.inventory.layout)
+
+    # 1. Plan the batches.
     reads = Reads()
     wanted = set[Key]()
     bindings = []
@@ -91,7 +98,9 @@ async def _plan_all(ctx: ReconcileContext, state: ParentState, intent: Intent) -
     item_digests: dict[tuple[str, str], str] = {}
     problems: list[UnitProblem] = []
     # The targets of several units that may be pruned if no batch renders them: no invalid Tenant or failure can hide them.
-    certain_shared = set(() if plan_ctx.tenancy.unclear or plan_ctx.tenancy.unknown else state.records.of((SHARED,)))
+    certain_shared = set[Key]()
+    if not plan_ctx.tenancy.unclear and not plan_ctx.tenancy.unknown:
+        certain_shared.update(state.records.of((SHARED,)))
     for at in range(0, len(units), size):
         request = PlanRequest(ctx.clock.now(), frozenset(units[at : at + size]))
         proposal = await plan_units(plan_ctx, state.parent, intent, state.records, request, reads)
@@ -103,15 +112,19 @@ async def _plan_all(ctx: ReconcileContext, state: ParentState, intent: Intent) -
         problems += proposal.problems
         certain_shared -= proposal.unresolved
 
-    # No single batch shows that a shared target is unwanted. A concurrent reconcile may have added one that no batch has seen.
+    # 2. Plan the removal of the shared targets that no batch has rendered, because no single batch shows that they are unwanted.
+    # The uncertain ones are kept. A concurrent reconcile may also have added one that no batch has seen.
     shared = {key: state.records[key] for key in state.records.of((SHARED,)) if key not in wanted}
     kept = [shared.pop(key) for key in sorted(shared.keys() - certain_shared)]
     proposal = await propose_nothing(plan_ctx, state.parent, shared, PlanRequest(ctx.clock.now()))
+
+    # 3. Mark the decisions that skip their wave because of an item, and separate the bindings from the removals again.
     together = proposal.plan.having((*bindings, *proposal.plan.removals))  # a replacement may have to skip its wave too
     with_items = with_item_changes(together, state.parent, intent, item_digests, problems).decisions
     bindings = [decision for decision in with_items if decision.key not in shared] + unrendered_bindings(kept)
     removals += [decision for decision in with_items if decision.key in shared]
 
+    # 4. The removals matter only if a binding is among them. A rollout may postpone any of the decisions.
     forecast = BindingForecast(proposal.plan.owner, plan_ctx.tenancy, bindings)
     forecast.has_left = departures(intent, plan_ctx.tenancy, plan_ctx.reserved)
     removals = [removal for removal in removals if removal.key not in wanted]
@@ -124,6 +137,10 @@ async def _plan_all(ctx: ReconcileContext, state: ParentState, intent: Intent) -
 
 
 def _with_recorded_number(state: ParentState, removal: Decision) -> Decision:
-    """The removal with the `PendingChange.number` of its record. Only a plan that applies the change may assign a new one."""
+    """The removal with the change number that its record already has.
+
+    Each withdrawal has the number of the plan that made it. A forecast applies nothing, so it must not assign a new one.
+    """
     stored = withdrawal(state.records.get(removal.key)) or PendingChange()
-    return with_change(removal, (withdrawal(removal.item.record) or stored)._replace(number=stored.number))
+    planned = withdrawal(removal.item.record) or stored
+    return with_change(removal, planned._replace(number=stored.number))

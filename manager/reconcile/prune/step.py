@@ -1,4 +1,8 @@
-"""The step "prune": executes the removals that pass the gates, and requeues the others."""
+"""The step "prune": executes the removals that pass the gates, and requeues the others.
+
+A removal first passes the gates that need no request, then waits briefly so that another parent can adopt its target, and
+then passes the gates that read the cluster. Last, the API server confirms that the parent has not changed.
+"""
 
 from collections.abc import Callable
 from dataclasses import field, replace
@@ -57,8 +61,8 @@ async def prune(
 ) -> Result:
     """Execute the removals that the delete budget has counted. Raises the problems of saving, and of reading other parents.
 
-    `planned_tenancy` is the cached tenancy from before the plan.
-    People's bindings come first, so that no other removal delays them.
+    `write` saves the records, `adjust` edits the plan after the gates, and `planned_tenancy` is the cached tenancy from
+    before the plan. People's bindings come first, so that no other removal delays them.
     """
     pruning = await Pruning.of(ctx, state, plan, write, applies, planned_tenancy)
     pruning = replace(pruning, stopped=stopped, adjust=adjust)
@@ -107,16 +111,21 @@ class Pruning:
         skipping_wave = {decision.key for decision in plan.decisions if decision.skips_wave}
 
         async def again(stale: frozenset[Key]) -> Plan:
-            fresh = await plan_removals(ctx, state, stale)  # it renders nothing, so it cannot tell which items have changed
-            fresh = fresh.having(replace(each, skips_wave=each.key in skipping_wave) for each in fresh.decisions)
+            fresh = await plan_removals(ctx, state, stale)
+            # That plan renders nothing, so only the first plan knows which removals need not wait for their wave.
+            fresh = fresh.having(replace(removal, skips_wave=removal.key in skipping_wave) for removal in fresh.decisions)
             fresh = self._adjusted(await self._pass_gates(judge(fresh, self.evidence, BEFORE_READS)))
             executed.extend(fresh.decisions)
             return fresh
 
-        # The checks that take requests come last. The other parents may also be edited during the delay.
         state.put_removals(plan.having(removal for removal in plan.removals if _is_newly_confirmed(state, removal)))
-        plan, delays = delay_pruning(ctx, state, judge(plan, self.evidence, BEFORE_READS))
-        plan = self._without_started(self._adjusted(await self._pass_gates(plan)))
+
+        # The gates that take requests come after the delay, during which the other parents may be edited.
+        plan = judge(plan, self.evidence, BEFORE_READS)
+        plan, delays = delay_pruning(ctx, state, plan)
+        plan = self._adjusted(await self._pass_gates(plan))
+        plan = self._without_started(plan)
+
         executed.extend(plan.decisions)
         self.result.merge(delays)
         self.result.merge(await apply_plan(ctx, state, plan, ApplyHooks(self.write, again, stopped=self.stopped)))
@@ -125,7 +134,9 @@ class Pruning:
     def _without_started(self, plan: Plan) -> Plan:
         """Drop the bindings that the early revocation has reached. In a slow reconcile, it runs beside the step "prune"."""
         started = {key for key in self.evidence.people if key in self.state.in_flight or key not in self.state.records}
-        return plan.having(decision for decision in plan.decisions if decision.key not in started) if started else plan
+        if not started:
+            return plan
+        return plan.having(decision for decision in plan.decisions if decision.key not in started)
 
     def _adjusted(self, plan: Plan) -> Plan:
         return self.adjust(plan) if self.adjust else plan
@@ -137,14 +148,17 @@ class Pruning:
         state = self.state
         parent = self.evidence.parent
         plan_ctx = self.ctx.scheduler.plan_context(parent)
-        if parent.traits.hands_over:
+        if parent.traits.hands_over:  # a permit, for example, prunes without these confirmations
             plan_ctx, still_wanted = await confirm_removals(plan_ctx, parent, plan, self.planned_tenancy, self.evidence.now)
             plan = self._postpone(plan, still_wanted)
         evidence = replace(self.evidence, inventory=self.evidence.inventory._replace(leaving=state.leaving))
         plan = self._follow_claims(await pass_gates(plan_ctx, plan, evidence))
 
-        if parent.traits.hands_over and not state.deleted_without_finalizer and not await _is_current(self.ctx, parent):
+        must_be_current = parent.traits.hands_over and not state.deleted_without_finalizer
+        if must_be_current and not await _is_current(self.ctx, parent):
             return self._postpone(plan, {removal.key for removal in plan.removals})
+
+        # A Namespace or CRD that contains an orphan stays too. Save that first.
         if orphaned := [removal for removal in plan.removals if removal.reason == Reason.CONTAINS_ORPHAN]:
             state.put_removals(plan.having(orphaned))
             await self.write()  # after a crash, the records of their contents would be missing
@@ -155,7 +169,8 @@ class Pruning:
         if not outdated:
             return plan
         self.result.requeue_after(WHOLE, OUTDATED_DELAY)
-        self.state.retries.postpone(outdated, since=self.ctx.clock.monotonic() - self.ctx.settings.patience)
+        since = self.ctx.clock.monotonic() - self.ctx.settings.patience  # backdated, because their delay has passed already
+        self.state.retries.postpone(outdated, since=since)
         return plan.having(decision for decision in plan.decisions if decision.key not in outdated)
 
     def _follow_claims(self, judged: Judged) -> Plan:
@@ -163,9 +178,15 @@ class Pruning:
         evidence = judged.evidence
         if not any(evidence.claims.values()):
             return judged.plan
-        # The other parent copies the target from one that this parent removes too. Its claim ends when both removals are due.
-        losing_source = {key for key, claims in evidence.claims.items() if any(self._is_delayed(claim.via) for claim in claims)}
+
+        # The other parent may copy the target from a source (`claim.via`) that this parent removes too.
+        # Its claim then ends when both removals are due, so this one waits for the other.
+        losing_source = set[Key]()
+        for key, claims in evidence.claims.items():
+            if any(self._is_delayed(claim.via) for claim in claims):
+                losing_source.add(key)
         plan = self._postpone(judged.plan, losing_source.difference(evidence.people))
+
         if any(needs_poll(decision, evidence) for decision in plan.decisions):
             self.result.requeue_after(WHOLE, SHORT_WAIT)
         self.state.add_sources(judged.sources)
@@ -185,5 +206,6 @@ def _is_newly_confirmed(state: ParentState, removal: Decision) -> bool:
 
 
 async def _is_current(ctx: ReconcileContext, parent: Parent) -> bool:
+    """Whether the API server still has the parent in this generation."""
     live = await read_parent(ctx.cluster, parent)
     return live is not None and live.generation == parent.generation

@@ -1,4 +1,8 @@
-"""Removes withdrawn people from the bindings that a reconcile could neither remove nor apply."""
+"""Removes withdrawn people from the bindings that a reconcile could neither remove nor apply.
+
+For example, the spec drops a user from a RoleBinding, but the apply of the new manifest waits or fails.
+Copyhold then takes only that user out of the live `subjects`, and leaves the rest of the binding as it is.
+"""
 
 import asyncio
 from collections.abc import AsyncIterator, Callable, Mapping
@@ -48,6 +52,8 @@ async def remove_withdrawn_people(
     """End the access that need not wait. Returns the withdrawn access that remains."""
     if not bindings or not state.parent.traits.has_groups:
         return {}, Result()
+
+    # 1. Read the subjects of the bindings that may have withdrawn access.
     plan_ctx = ctx.scheduler.plan_context(state.parent)
     has_left = _departures(plan_ctx, state.parent)
     why_reserved = Reservations(state.parent, plan_ctx.tenancy, plan_ctx.settings.platform).why_waiting
@@ -57,19 +63,23 @@ async def remove_withdrawn_people(
         subjects = await read_subjects(ctx.cluster, owner, (binding.decision for binding in concerned.values()))
     except Problem as problem:
         logger().warning("bindings not read", parent=str(state.parent), reason=str(problem.reason), message=str(problem))
-        return {key: state.revocations[key] for key in concerned if key in state.revocations}, Result({WHOLE: SHORT_WAIT})
+        known = {key: state.revocations[key] for key in concerned if key in state.revocations}
+        return known, Result({WHOLE: SHORT_WAIT})
 
+    # 2. Decide whose access ends now, and remove those people.
     verdicts, shared = await judge_access(plan_ctx, rule, concerned, subjects)
     waiting = {key: verdict.waiting for key, verdict in verdicts.items() if verdict.waiting}
     ending = [(concerned[key].decision, verdict.ending) for key, verdict in verdicts.items() if verdict.ending]
     failed = await _remove_people(ctx, state, owner, ending)
 
-    # No event ends a handover, and none shows that another parent has stopped naming a person.
+    # 3. Poll, because no event ends a handover, and none shows that another parent has stopped naming a person.
     transferred = (key for key, revocation in waiting.items() if revocation.reason == Reason.HANDOVER_PENDING)
-    return waiting | failed, Result({concerned[key].decision.source.unit: SHORT_WAIT for key in (*failed, *transferred, *shared)})
+    polled_units = (concerned[key].decision.source.unit for key in (*failed, *transferred, *shared))
+    return waiting | failed, Result(dict.fromkeys(polled_units, SHORT_WAIT))
 
 
 def _departures(plan_ctx: PlanContext, parent: Parent) -> Callable[[Record], bool]:
+    """A function that tests whether a target's unit has left the scope."""
     try:
         return departures(parent.intent(), plan_ctx.tenancy, plan_ctx.reserved)
     except Invalid:  # the status reports it, and such a spec selects nothing for certain
@@ -81,6 +91,7 @@ async def judge_access(
 ) -> tuple[dict[Key, Verdict], list[Key]]:
     """The verdict on each binding, and the bindings whose verdict depends on another parent. It only reads."""
     items = {key: concerned[key].decision.item for key in subjects}
+    # An empty verdict means that nobody is withdrawn. Otherwise, the people whom another parent grants the access are left out.
     shared = [key for key, item in items.items() if item.managed_by and rule.judge(concerned[key], subjects[key]) != Verdict()]
     peers = Peers(plan_ctx, rule.inventory.parent, rule.now)
     own = subjects | await peers.without_granted({key: subjects[key] for key in shared}, items)
@@ -130,18 +141,20 @@ async def _remove_from_binding(
     if subjects_of(found, decision, owner).owned_by_client and granted(record, people) != people:
         raise Stale(f"{key} changed after it was read")
 
-    # The manifest must be applied again if the user reverts the change, even if the response to this write is lost.
+    # Record a digest that matches no manifest. The manifest is then applied again if the user reverts the change,
+    # even if the response to this write is lost.
     state.put(key, replace(record, payload=digest_of(sorted(map(str, people)))))
     try:
         await _write_without(ctx, state, owner, decision, found, people)
     except Forbidden as problem:  # the ServiceAccount often loses `bind` in the commit that removes the binding
+        # The controller then removes those people whom it may remove with its own permissions.
         removable = removable_by_controller(found, record, people, owner)
         if problem.reason != Reason.FORBIDDEN or not removable:
             raise
         try:
             await _write_without(ctx, state, replace(owner, as_controller=True), decision, found, removable)
-        except Forbidden as own:  # the remedy concerns the ServiceAccount, and not the controller's own permissions
-            raise (problem if isinstance(problem, ImpersonationDenied) else own) from None
+        except Forbidden as denial:  # the remedy concerns the ServiceAccount, and not the controller's own permissions
+            raise (problem if isinstance(problem, ImpersonationDenied) else denial) from None
         yield removable
         if removable != people:
             raise
@@ -152,6 +165,7 @@ async def _remove_from_binding(
 async def _write_without(
     ctx: ReconcileContext, state: ParentState, owner: Owner, decision: Decision, found: Manifest, people: frozenset[Person]
 ) -> None:
+    """Write the binding without these people: with a patch if another client owns `subjects`, and otherwise with an apply."""
     key = decision.key
     where = (resource_for(decision), key.namespace, key.name)
     actor = actor_for(owner)

@@ -1,4 +1,8 @@
-"""Finds the bindings that a reconcile has neither applied nor removed. Only they can have withdrawn access."""
+"""Finds the bindings that a reconcile has neither applied nor removed. Only they can have withdrawn access.
+
+A binding that was applied names exactly the people in its manifest, and a deleted one names nobody. Any other may still
+name a person who was withdrawn: for example, if its apply has failed, or if its removal waits for a confirmation.
+"""
 
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
@@ -25,13 +29,17 @@ def has_bindings(state: ParentState) -> bool:
 def unfinished_bindings(proposal: Proposal) -> list[Decision]:
     """The decisions about the bindings that differ from their manifests or have none, apart from the removals."""
     bindings = (decision for decision in proposal.plan.decisions if is_binding(decision.key) and decision.verb not in PRUNES)
+    # A failed item applies nothing, but `withheld` has the decision that its binding would get, which shows whom it withdraws.
     bindings = (proposal.withheld.get(decision.key, decision) for decision in bindings)
     decided = [decision for decision in bindings if decision.item.desired is None or is_unapplied(decision)]
     return decided + unrendered_bindings(proposal.kept_records.values())
 
 
 def unrendered_bindings(records: Iterable[Record], has_left: Callable[[Record], bool] = lambda _record: False) -> list[Decision]:
-    """The decisions about the bindings among these targets, if nothing is known about them but whether they have left."""
+    """A Skip for each binding among these targets, which could not be rendered.
+
+    Only one that has left the scope is known to be unwanted.
+    """
     bindings = (record for record in records if is_binding(record.key))
     return [
         Decision(Item(record.key, None, None, record, known=has_left(record)), Verb.SKIP, Reason.UNRESOLVED)
@@ -40,19 +48,26 @@ def unrendered_bindings(records: Iterable[Record], has_left: Callable[[Record], 
 
 
 def replacements_in(state: ParentState, bindings: Iterable[Unfinished]) -> Replacements:
-    """The new bindings among these. One that waits for its wave must not delay a removal that does not."""
+    """The desired bindings among these, which may replace one that is removed.
+
+    One that waits for its wave is left out, because it must not delay a removal that does not.
+    """
     desired = (decision.item.desired for decision, cause in bindings if cause != Reason.ROLLOUT_PENDING)
     return Replacements(filter(None, desired), state.records)
 
 
 def remaining_bindings(state: ParentState, pruned: Plan) -> list[Unfinished]:
     """The bindings that have passed through `prune`, and whose removal has failed or waits for more than a moment."""
-    bindings = (decision for decision in pruned.decisions if is_binding(decision.key) and decision.key in state.records)
-    return [
-        Unfinished(decision, state.records[decision.key].reason if decision.writes else decision.reason)
-        for decision in bindings
-        if decision.key not in state.retries.unwanted and decision.key not in state.in_flight
-    ]
+    remaining = []
+    for decision in pruned.decisions:
+        key = decision.key
+        if not is_binding(key) or key not in state.records:
+            continue
+        if key in state.retries.unwanted or key in state.in_flight:  # it is about to be removed
+            continue
+        cause = state.records[key].reason if decision.writes else decision.reason  # the record has the result of a write
+        remaining.append(Unfinished(decision, cause))
+    return remaining
 
 
 @dataclass(slots=True)

@@ -16,13 +16,15 @@ OUTDATED_DELAY = 1.0
 
 
 def poll_removals(ctx: ReconcileContext, state: ParentState) -> Result:
-    """Requeue the units that wait for the contents of a container, or for a deletion that no watch reports."""
+    """Requeue the units that wait for the contents of a Namespace or CRD, or for a deletion that no watch reports."""
     records = state.records
     index = ctx.scheduler.plan_context(state.parent).index
     waiting = list(records.with_reason(Reason.CONTENTS_PENDING))
     waiting += [record for record in records.with_reason(Reason.CONFIRMATION_PENDING) if is_container(record.key)]
-    terminating = {tally.key[:2] for tally in records.counts if tally.reason == Reason.TERMINATING}
-    if unwatched := {kind for kind in terminating if state.parent.deleting or not index.synced(*kind)}:
+
+    # A kind is the group and the kind of a key. A deleted parent polls them all.
+    terminating_kinds = {tally.key[:2] for tally in records.counts if tally.reason == Reason.TERMINATING}
+    if unwatched := {kind for kind in terminating_kinds if state.parent.deleting or not index.synced(*kind)}:
         waiting += [record for record in records.with_reason(Reason.TERMINATING) if record.key[:2] in unwatched]
 
     result = Result()
@@ -41,10 +43,12 @@ def requeue_waiting(ctx: ReconcileContext, state: ParentState, decisions: list[D
         if decision.reason == Reason.ORPHAN_UNMATCHED:
             result.requeue_after(WHOLE, SHORT_WAIT)
         if decision.reason == Reason.SOURCE_PENDING and (deadline := source_deadline(decision.item.record)):
-            result.requeue_after(unit_of(decision), max((deadline - ctx.clock.now()).total_seconds(), OUTDATED_DELAY))
+            seconds_left = (deadline - ctx.clock.now()).total_seconds()  # in which its missing source may return
+            result.requeue_after(unit_of(decision), max(seconds_left, OUTDATED_DELAY))
         if decision.reason != Reason.HANDOVER_PENDING or decision.item.live is None:
             continue
 
+        # The target waits until another parent takes it over, which only a watch on its kind reports.
         key = decision.key
         if not index.synced(key.group, key.kind):
             result.requeue_after(WHOLE, SHORT_WAIT)

@@ -1,6 +1,7 @@
 """Ends withdrawn access: a live binding names a user or a group that its parent no longer renders.
 
-`end_withdrawn_access` is the only function that does so outside the step "prune". Its callers differ in what they know:
+`end_withdrawn_access` is the only function that does so outside the step "prune". A *forecast* is a plan of all units
+that writes nothing. The callers differ in what they know:
 
 | When | The `WithdrawnAccess` comes from |
 | --- | --- |
@@ -105,7 +106,8 @@ async def _delete_bindings(
     plan = due.plan.having(decision for decision in due.plan.decisions if is_binding(decision.key))
     applies = Applies((), forecast.has_left, forecast.postponed, replacements_in(state, staying))
 
-    pruning = replace(await Pruning.of(ctx, state, plan, save, applies, forecast.tenancy), stopped=stopped)
+    pruning = await Pruning.of(ctx, state, plan, save, applies, forecast.tenancy)
+    pruning = replace(pruning, stopped=stopped)
     of_people, others = pruning.split(plan)
     await pruning.execute(of_people)
     return [*remaining_bindings(state, of_people), *map(forecast.unfinished, others.decisions)], pruning.result

@@ -13,7 +13,7 @@ from copyhold.manager.reconcile.read.sources import Inputs
 from copyhold.manager.reconcile.read.subject import Subject
 from copyhold.manager.reconcile.render.jobs import Jobs, Origin
 from copyhold.manager.render.documents import Document, Job
-from copyhold.policy.agenda.batching import lists_own_namespace, units_per_step
+from copyhold.policy.agenda.list_sizes import lists_own_namespace, units_per_step
 
 Answer = RenderedInstance | list[Document] | Problem
 """The result of rendering one group for one unit or item."""

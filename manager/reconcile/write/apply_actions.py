@@ -1,4 +1,8 @@
-"""The actions for a desired target."""
+"""The actions for a desired target.
+
+`apply` executes the verbs Create, Adopt and Apply, and `skip` the verbs Skip and Conflict.
+Each returns an `Outcome` with the new record of the target, or raises the problem of a request.
+"""
 
 import asyncio
 from collections.abc import Awaitable
@@ -26,7 +30,9 @@ from copyhold.policy.write.write_options import metadata_update
 
 def apply(options: ExecuteOptions, owner: Owner, decision: Decision) -> Awaitable[Outcome]:
     """Create, adopt or update the target."""
-    return _write(options, owner, decision) if options.until is None else _write_until(options.until, options, owner, decision)
+    if options.until is None:
+        return _write(options, owner, decision)
+    return _write_until(options.until, options, owner, decision)
 
 
 async def _write_until(until: datetime, options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
@@ -49,13 +55,14 @@ async def _write(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
     try:
         decision, applied = await write(options.cluster, owner, decision, options.recreate)
     except Conflict as problem:
-        if live is not None and decision.joins:
+        if live is None:
+            # A conflict on create means that the object exists. Plan again, to decide first whether it may be adopted.
+            raise Stale(f"{decision.key} already exists") from problem
+        if decision.joins:
             return await _join(options, owner, decision, problem)
-        if live is not None:
-            raise
-        # A conflict on create means that the object exists. Plan again, to decide first whether it may be adopted.
-        raise Stale(f"{decision.key} already exists") from problem
-    if applied.created and not options.holds():
+        raise
+
+    if applied.created and not options.holds():  # this replica has lost the Lease meanwhile
         return await _undo(options, owner, decision, observe(applied.object))
     after = summarize(applied.object)
     record = with_exclusive_fields(applied_record(decision, owner, after, options.now()), decision, owner, applied.object)
@@ -63,9 +70,9 @@ async def _write(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
 
 
 async def _join(options: ExecuteOptions, owner: Owner, decision: Decision, problem: Conflict) -> Outcome:
-    """Apply only Copyhold's labels, because a related parent (`Kind.sharing_group`) owns the fields with other values.
+    """Apply only Copyhold's labels, because a related parent owns the fields with other values.
 
-    The object then outlives that parent.
+    This parent then has a share in the object, so the object outlives the other parent.
     """
     desired = decision.item.desired
     live = decision.item.live
@@ -101,7 +108,7 @@ async def skip(options: ExecuteOptions, owner: Owner, decision: Decision) -> Out
 
 
 async def _update_metadata(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
-    """Update Copyhold's labels and annotations on a target whose condition is false. The other owned fields stay unchanged."""
+    """Update only Copyhold's labels and annotations, on a target whose `policy.condition` is false."""
     decision = await repair_ownership(options.cluster, owner, decision) or decision
     decision = await inherit(options.cluster, owner, decision)
     body = metadata_update(decision, owner, await read(options.cluster, owner, decision))
@@ -111,6 +118,7 @@ async def _update_metadata(options: ExecuteOptions, owner: Owner, decision: Deci
     applied = await options.cluster.apply(
         resource_for(decision), key.namespace, key.name, encode_json(body), manager=manager, force=True, actor=actor
     )
+
     after = summarize(applied.object)
     record = settle(replace(decision, item=replace(decision.item, live=after)), owner)
     mine = after.held_by(owner.manager)
@@ -121,6 +129,7 @@ async def _update_metadata(options: ExecuteOptions, owner: Owner, decision: Deci
 
 
 def _had_drifted(decision: Decision, owner: Owner) -> bool:
+    """Whether another client had changed the parent's fields of a skipped target before this write."""
     record = decision.item.record
     before = decision.item.live.held_by(owner.manager) if decision.item.live else None
     return decision.verb == Verb.SKIP and record is not None and before is not None and before.fields != record.fields

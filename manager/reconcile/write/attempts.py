@@ -1,4 +1,9 @@
-"""Executes a Create, Adopt or Apply, with the second attempts that a conflict or a rejection may allow."""
+"""Executes a Create, Adopt or Apply, with the second attempts that a conflict or a rejection may allow.
+
+A conflict may only mean that the parent's managedFields entry was lost, as in a restore. The entry is then rebuilt.
+A rejection may come from live fields that the manifest does not have, which are then taken over, or from an immutable field.
+In that case the object is deleted and created again, if that is allowed and a dry run accepts the new one.
+"""
 
 from collections.abc import Awaitable, Callable
 from dataclasses import replace
@@ -22,9 +27,7 @@ from copyhold.policy.read.denials import denial_in
 from copyhold.policy.ssa.payload import payload
 from copyhold.policy.write.recreation import changes_role, check_confirmed, check_not_needed, is_secret_copy
 from copyhold.policy.write.rejections import leftovers, recreates, take_leftovers_patch, with_remedy
-from copyhold.policy.write.write_options import (
-    may_have_lost_entry,
-)
+from copyhold.policy.write.write_options import may_have_lost_entry
 
 OBSTACLES = 2
 """The number of failed attempts that one write can recover from: a conflict after lost managedFields, and then a rejection."""
@@ -51,9 +54,8 @@ async def write(cluster: Cluster, owner: Owner, decision: Decision, guard: Recre
         except Conflict as problem:
             if not may_have_lost_entry(decision, problem):
                 raise
-            next_attempt = await repair_ownership(
-                cluster, owner, replace(decision, lost_entry_of=decision.lost_entry_of or owner.parent)
-            )
+            with_lost_entry = replace(decision, lost_entry_of=decision.lost_entry_of or owner.parent)
+            next_attempt = await repair_ownership(cluster, owner, with_lost_entry)
             if next_attempt is None:
                 raise
         except Rejected as problem:
@@ -87,7 +89,8 @@ async def _resolve_rejection(
     if guard.check is not None:
         await guard.check(owner, decision)
     create = await check_recreate(cluster, owner, decision, problem)
-    if not await cluster.delete(resource, key.namespace, key.name, uid=live.uid, resource_version=live.version, actor=actor):
+    is_gone = await cluster.delete(resource, key.namespace, key.name, uid=live.uid, resource_version=live.version, actor=actor)
+    if not is_gone:
         raise Stale(f"{key} is being deleted, and is created again after that")
     return create
 
@@ -99,21 +102,23 @@ async def check_recreate(cluster: Cluster, owner: Owner, decision: Decision, pro
     create = Decision(replace(decision.item, live=None), Verb.CREATE, Reason.CHANGED, created=True)
     body = payload(desired, owner.parent, owner.account, created=True, title=owner.title)
 
+    # Some targets are recreated even without `policy.recreate`, but then no binding that the ServiceAccount itself may need.
     live = await try_read(cluster, owner, decision, required=not desired.policy.recreate)
     if live is not None and not desired.policy.recreate:
         check_not_needed(decision, owner, live)
+
     try:
         await cluster.check_create(resource_for(decision), body, actor=actor_for(owner), sensitive=desired.write_options.secret)
     except QuotaExceeded as exceeded:  # the server checks quotas last, so all other checks have passed
+        # The old object still counts against the quota, so the new one may fit once that is deleted.
         if live is None or not fits_instead(exceeded, live, body):
             raise
         await _check_quotas(cluster, owner, decision, live, body)
     except Forbidden as denied:
         # The dry run is a POST, which has no name in its URL, so a role with `resourceNames` never allows it. The real create
         # is an apply, which such a role does allow. For a binding, the rejected apply has already passed the check of `bind`.
-        may_be_limited_to_names = (changes_role(decision, owner, problem) or is_secret_copy(decision)) and denial_in(
-            denied
-        ) is not None
+        is_binding_or_copy = changes_role(decision, owner, problem) or is_secret_copy(decision)
+        may_be_limited_to_names = is_binding_or_copy and denial_in(denied) is not None
         if not may_be_limited_to_names or not await _may_create_by_name(cluster, owner, decision):
             raise
     check_confirmed(decision, owner, problem, live)

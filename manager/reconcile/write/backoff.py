@@ -28,7 +28,11 @@ def retry(state: ParentState, unit: str, problems: Iterable[Problem]) -> Result:
 
 
 def throttle_repairs(ctx: ReconcileContext, state: ParentState, plan: Plan) -> tuple[Plan, Result]:
-    """Postpone the repair of targets that another client keeps changing or deleting, and the targets that do not settle."""
+    """Postpone the writes that would repeat without end, and requeue their units.
+
+    A repair repeats if another client keeps changing or deleting the target. A rewrite repeats if the target is also a source
+    of its parent, and each write changes the next rendering.
+    """
     now = ctx.clock.monotonic()
     result = Result()
     decisions = []

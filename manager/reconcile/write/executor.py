@@ -1,4 +1,8 @@
-"""Executes a plan concurrently. All writes to targets pass through here, with one action for each verb."""
+"""Executes a plan concurrently. All writes to targets pass through here, with one action for each verb.
+
+A plan is executed in *ranks*: groups of kinds that must follow each other, such as a Namespace and the objects in it.
+The targets of one rank are written concurrently.
+"""
 
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
@@ -31,11 +35,13 @@ async def execute(options: ExecuteOptions, plan: Plan) -> AsyncIterator[Outcome]
     A write that was not started has no outcome.
     """
     failed = False
-    for step in steps(plan.decisions, temporary=plan.owner.temporary):
-        without_write = [decision for decision in step if not decision.writes]
+    for rank in steps(plan.decisions, temporary=plan.owner.temporary):
+        without_write = [decision for decision in rank if not decision.writes]
         async for decision in paced(without_write):
             yield Outcome(decision, settle(decision, plan.owner))
-        async for outcome in _execute_concurrently(options, plan.owner, [decision for decision in step if decision.writes]):
+
+        writes = [decision for decision in rank if decision.writes]
+        async for outcome in _execute_concurrently(options, plan.owner, writes):
             failed = failed or (outcome.problem is not None and not outcome.stale)
             yield outcome
         if failed and options.whole:
@@ -46,16 +52,17 @@ async def _execute_concurrently(options: ExecuteOptions, owner: Owner, decisions
     """Execute decisions concurrently. A few workers share one iterator, which avoids a task for each target."""
     if not decisions:
         return
-    done: asyncio.Queue[Outcome | asyncio.Task[None]] = asyncio.Queue()
+    arrivals: asyncio.Queue[Outcome | asyncio.Task[None]] = asyncio.Queue()
     waiting = iter(decisions)
     count = min(options.width, len(decisions))
-    workers = {asyncio.create_task(_work(options, owner, waiting, done.put_nowait)) for _ in range(count)}
+    workers = {asyncio.create_task(_work(options, owner, waiting, arrivals.put_nowait)) for _ in range(count)}
     for worker in workers:
-        worker.add_done_callback(done.put_nowait)
+        worker.add_done_callback(arrivals.put_nowait)
 
+    # The queue gets each outcome, and each worker that has ended. Stopped workers leave some decisions without an outcome.
     try:
         for _ in decisions:
-            while not isinstance(arrival := await done.get(), Outcome):
+            while not isinstance(arrival := await arrivals.get(), Outcome):
                 arrival.result()  # raises the error of a bug
                 workers.remove(arrival)
                 if not workers:
@@ -68,6 +75,7 @@ async def _execute_concurrently(options: ExecuteOptions, owner: Owner, decisions
 
 
 async def _work(options: ExecuteOptions, owner: Owner, waiting: Iterator[Decision], deliver: Callable[[Outcome], None]) -> None:
+    """Execute decisions from the shared iterator, until it is empty or the work is stopped."""
     async with options.writers or nullcontext():
         for decision in waiting:
             if options.stopped():
@@ -93,14 +101,17 @@ async def execute_one(options: ExecuteOptions, owner: Owner, decision: Decision)
 
 
 async def _failure(options: ExecuteOptions, owner: Owner, decision: Decision, problem: Problem) -> Outcome:
+    """The outcome of a failed action. If RBAC has denied a deleted parent a removal, the controller may try it itself."""
     is_denied = isinstance(problem, Forbidden) and problem.reason != Reason.REFUSED  # by RBAC, and not by admission
     if is_denied and options.finalizing and controller_may_delete(decision, owner):
         try:
             return await remove(options, replace(owner, as_controller=True), decision)
-        except Blocked as own:  # the status keeps the remedy for the ServiceAccount
-            logger().warning("the controller may not delete the target either", target=str(decision.key), reason=str(own.reason))
-        except Problem as own:
-            return failure_outcome(owner, decision, own)
+        except Blocked as own_problem:  # the status keeps the remedy for the ServiceAccount
+            logger().warning(
+                "the controller may not delete the target either", target=str(decision.key), reason=str(own_problem.reason)
+            )
+        except Problem as own_problem:
+            return failure_outcome(owner, decision, own_problem)
     explained = await options.denials.explain_write(options.cluster, problem, decision, owner)
     return failure_outcome(owner, decision, explained)
 
@@ -110,10 +121,11 @@ async def _act(options: ExecuteOptions, owner: Owner, decision: Decision) -> Out
     try:
         return await ACTIONS[decision.verb](options, owner, decision)
     except Gone as problem:
-        if problem.what != "kind" or decision.item.desired is not None:
+        prunes_unserved_version = problem.what == "kind" and decision.item.desired is None
+        if not prunes_unserved_version:
             raise
     except Stale as problem:
-        if problem.reason == Reason.VERSION_GONE:
+        if problem.reason == Reason.VERSION_GONE:  # repair the cause, so that the next plan succeeds
             await _renew_entries(options, owner, decision)
         elif (again := await write_hooks_of(owner).after_stale(options, owner, decision)) is not None:
             return await _act(options, owner, again)
@@ -122,6 +134,7 @@ async def _act(options: ExecuteOptions, owner: Owner, decision: Decision) -> Out
 
 
 async def _prune_other_version(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
+    """Prune a target through a version that is still served. If its whole kind was removed, the target is gone too."""
     record = decision.item.record
     key = decision.key
     try:
@@ -166,6 +179,7 @@ async def _is_served(options: ExecuteOptions, api_version: str, kind: str) -> bo
 
 
 def _former_account(owner: Owner, decision: Decision) -> str | None:
+    """The ServiceAccount that has applied a target that is now pruned, if the parent has another one by now."""
     record = decision.item.record
     if decision.verb not in PRUNES or record is None:
         return None

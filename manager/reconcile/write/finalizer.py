@@ -45,7 +45,7 @@ async def patch_finalizer(cluster: Cluster, known: Parent, *, present: bool) -> 
                 return known
             parent = Parent(parent.kind, found)
             continue
-        if parent.generation != known.generation:
+        if parent.generation != known.generation:  # hide the newer spec from the running reconcile
             changed = known.object | {"metadata": known.object["metadata"] | {"finalizers": wanted}}
         return Parent(parent.kind, changed)
     raise Unavailable(f"{parent} changes faster than its finalizer can be set")

@@ -1,4 +1,8 @@
-"""Checks the health of the targets that have `policy.wait`. A target is read again only after a watch event about it."""
+"""Checks the health of the targets that have `policy.wait`. A target is read again only after a watch event about it.
+
+`add` takes the outcome of each decision, and reuses the last check if the target is unchanged. `run` then reads the others,
+evaluates their `readyExpr` if they have one, and sets the health on their records.
+"""
 
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
@@ -38,7 +42,7 @@ class HealthChecks:
         self._ctx = ctx
         self._state = state
         self._owner = owner
-        self._due: dict[Key, tuple[Record, Checked]] = {}
+        self._due: dict[Key, tuple[Record, Checked]] = {}  # the targets that `run` reads
         self._denials = Denials()
 
     @cached_property
@@ -59,19 +63,18 @@ class HealthChecks:
             return  # it is deleted, and its condition does not let it be created again
 
         expression = desired.policy.ready_expr
-        reusable = (
-            last_check is not None
-            and not outcome.wrote
-            and last_check.expression == expression
-            and self._is_current(key, last_check)
-        )
-        if last_check is None or not reusable:
-            applied = last_check.applied if last_check else ""
-            if outcome.wrote and outcome.live:
-                applied = outcome.live.version
-            last_check = Checked("", expression, UNCHECKED, desired.write_options.secret, applied)
-            self._due[key] = record, last_check
-        self._put(record, last_check)
+        if last_check is not None and not outcome.wrote:
+            is_reusable = last_check.expression == expression and self._is_current(key, last_check)
+            if is_reusable:
+                self._put(record, last_check)
+                return
+
+        applied_version = last_check.applied if last_check else ""
+        if outcome.wrote and outcome.live:
+            applied_version = outcome.live.version
+        unchecked = Checked("", expression, UNCHECKED, desired.write_options.secret, applied_version)
+        self._due[key] = record, unchecked
+        self._put(record, unchecked)
 
     def repeat(self, keys: Iterable[Key], *, trust_watch: bool) -> None:
         """Make `run` read the healthy targets among `keys` again, unless a trusted watch shows that they are unchanged.
@@ -87,6 +90,7 @@ class HealthChecks:
                 self._due[key] = record, last_check
 
     def _is_current(self, key: Key, last_check: Checked) -> bool:
+        """Whether a check still holds: the watch has seen no newer version, and the expression does not depend on the time."""
         index = self._plan_ctx.index
         live = index.live(key) if index.synced(key.group, key.kind) else None
         unchanged = live is not None and (live.version == last_check.version or older(live.version, last_check.version))
@@ -107,7 +111,7 @@ class HealthChecks:
                 if self._state.health.get(record.key) is not last_check:
                     continue  # an urgent batch has applied or checked the target in the meantime
                 ready = results.get(record.key)
-                if isinstance(ready, Problem) and ready.reason == Reason.UNAVAILABLE:
+                if isinstance(ready, Problem) and ready.reason == Reason.UNAVAILABLE:  # retry it like a failed read
                     body = ready
                 if isinstance(body, Problem):
                     failures.append((record.part, body))
@@ -129,6 +133,7 @@ class HealthChecks:
     async def _evaluate(
         self, targets: list[tuple[Record, Checked]], bodies: list[Manifest | Problem | None]
     ) -> Mapping[Key, bool | Problem]:
+        """The result of the expression of each target that has one, and that could be read."""
         asked = {}
         for (record, last_check), body in zip(targets, bodies, strict=True):
             if last_check.expression and isinstance(body, dict):

@@ -22,7 +22,10 @@ from copyhold.policy.write.recreation import check_empty
 
 
 def guard_batch(ctx: ReconcileContext, state: ParentState) -> RecreateGuard:
-    """The guard for one batch. It reads the parent once, because a newer spec may have `deletion: Orphan`."""
+    """The check before each recreation in one batch: the target contains nothing that must stay, and the parent is current.
+
+    A newer spec may have `deletion: Orphan`. The parent is read only once, for the first recreation.
+    """
     parent = state.parent
     plan_ctx = ctx.scheduler.plan_context(parent)
     reading = asyncio.Lock()
@@ -45,6 +48,7 @@ async def check_contents(
     plan_ctx: PlanContext, parent: Parent, records: Mapping[Key, Record], owner: Owner, key: Key, now: datetime
 ) -> None:
     """Raise Blocked if the target contains or owns an object that must stay, and the problems of reading."""
+    # `check_empty` raises if it gets any name: first of the dependents, then of the contents of a Namespace or CRD.
     check_empty(map(str, await staying_dependents(plan_ctx.reader, owner, records, key)))
     if not is_container(key):
         return

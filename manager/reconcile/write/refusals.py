@@ -21,24 +21,28 @@ async def skip_refused(cluster: Cluster, plan: Plan) -> tuple[Plan, list[tuple[s
     Also returns these refusals with their units, for the back-off.
     """
     refusals: list[tuple[str, Problem]] = []
-    if not plan.writes or any(each.item.record is None or each.item.record.ok for each in plan.writes):
-        return plan, refusals  # the status changes anyway, and this write may create what the refused target lacks
+    all_failed_before = all(write.item.record is not None and not write.item.record.ok for write in plan.writes)
+    if not plan.writes or not all_failed_before:
+        return plan, refusals  # the status changes anyway, and another write may create what a refused target lacks
     denials = Denials()
 
-    async def checked(decision: Decision) -> Decision:
+    async def skip_if_refused(decision: Decision) -> Decision:
         record = decision.item.record
-        if record is None or decision.metadata_only or pending_record(decision, plan.owner) is None:
+        if record is None or decision.metadata_only:
             return decision
+        if pending_record(decision, plan.owner) is None:
+            return decision  # this write is not recorded in advance, so it costs no write of the status
         if record.reason == Reason.UNAVAILABLE:
             return decision  # a dry run would hang too
         try:
             await planned_dry_run(cluster, plan.owner, decision)
         except Problem as problem:  # any other problem is reported by the write itself
             refusal = await denials.explain_write(cluster, problem, decision, plan.owner)
-            if isinstance(refusal, Blocked | Invalid) and settle(decision, plan.owner, refusal) == record:
+            is_same_refusal = isinstance(refusal, Blocked | Invalid) and settle(decision, plan.owner, refusal) == record
+            if is_same_refusal:
                 refusals.append((record.part, refusal))
                 return Decision(decision.item, Verb.SKIP, record.reason, record.message)
         return decision
 
-    writes = {decision.key: decision for decision in await gathered(map(checked, plan.writes))}
+    writes = {decision.key: decision for decision in await gathered(map(skip_if_refused, plan.writes))}
     return plan.having(writes.get(decision.key, decision) for decision in plan.decisions), refusals

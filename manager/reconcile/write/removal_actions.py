@@ -1,4 +1,9 @@
-"""The actions that prune a target: delete, release and orphan."""
+"""The actions that prune a target: delete, release and orphan.
+
+- `remove` deletes the object
+- `release` removes the parent's fields with an empty apply, and keeps the object
+- `orphan` keeps the object and its content, and removes only Copyhold's labels and annotations
+"""
 
 from contextlib import suppress
 from dataclasses import replace
@@ -47,22 +52,25 @@ async def remove(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
     live = decision.item.live
     key = decision.key
     assert live is not None  # noqa: S101 - only existing objects are removed
-    gone = not live.terminating and await options.cluster.delete(
-        resource_for(decision),
-        key.namespace,
-        key.name,
-        uid=live.uid,
-        resource_version=version_for(decision),
-        actor=actor_for(owner),
-        proof=proof_for(owner),
-    )
+    gone = False
+    if not live.terminating:
+        gone = await options.cluster.delete(
+            resource_for(decision),
+            key.namespace,
+            key.name,
+            uid=live.uid,
+            resource_version=version_for(decision),
+            actor=actor_for(owner),
+            proof=proof_for(owner),
+        )
     if not gone and owner.finalizer:
         gone = await remove_target_finalizer(options.cluster, owner, decision)
+
     if decision.reason == Reason.CLEANED_UP:
         return Outcome(decision, settle(decision, owner), wrote=True)
     if gone:
         return Outcome(decision, None, wrote=True)
-    waiting = after_delete(decision.item, owner)
+    waiting = after_delete(decision.item, owner)  # the object is still terminating
     return Outcome(decision, settle(waiting, owner), live=replace(live, terminating=True), wrote=True)
 
 
@@ -70,14 +78,19 @@ async def release(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
     """Release the parent's fields, and keep the object."""
     decision = await repair_ownership(options.cluster, owner, decision) or decision
     found = await read_for_release(options, owner, decision)
-    rewriting, end = exception_hooks_of(owner).before_release(owner, found)
+
+    # 1. A permit may have overridden fields of the object, and its record of them must be rewritten. Otherwise both are empty.
+    record_patch, end_patch = exception_hooks_of(owner).before_release(owner, found)
     unrestricted = replace(owner, local=False)  # only a permit's record changes, which admission would refuse to a local parent
     try:
-        await dry_run_patch(options.cluster, unrestricted, decision, end)
+        await dry_run_patch(options.cluster, unrestricted, decision, end_patch)
     except Invalid:
         return await leave_behind(options, owner, decision)
-    if rewritten := await patch(options.cluster, unrestricted, decision, rewriting):
-        decision, found = rewritten, await read_for_release(options, owner, rewritten)
+    if rewritten := await patch(options.cluster, unrestricted, decision, record_patch):
+        decision = rewritten
+        found = await read_for_release(options, owner, decision)
+
+    # 2. Prepare the managedFields for the parents that remain, and then send the empty apply.
     prepared = before_release(found, owner.manager, await _other_creators(options, decision))
     decision = await prepare_release(options, owner, decision, found, prepared)
     try:
@@ -139,8 +152,8 @@ async def _other_creators(options: ExecuteOptions, decision: Decision) -> list[H
     """The other parents that will delete the object. A user can forge managedFields, so their records must agree."""
     if options.created_by is None or decision.source.policy.until:  # temporary content must end
         return []
-    creators = (hold for hold in decision.item.managed_by if hold.mark == "created")
-    return [hold for hold in creators if await options.created_by(hold.parent, decision.key)]
+    creators = (holding for holding in decision.item.managed_by if holding.mark == "created")
+    return [holding for holding in creators if await options.created_by(holding.parent, decision.key)]
 
 
 async def orphan(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
@@ -150,14 +163,17 @@ async def orphan(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
     found = await read_metadata(options.cluster, resource, key, actor_for(owner))
     if found is None:
         return Outcome(decision, None)
+
+    # The parent can take an unchanged orphan back. A digest shows that it is unchanged, and needs the whole object.
     needs_digest = decision.keeps_origin or may_return(decision, owner)
     whole = await try_read(options.cluster, owner, decision, required=False) if needs_digest else None
     found = whole or found
     if decision.item.live is not None and observe(found).uid != decision.item.live.uid:
         raise Stale(f"{key} was replaced while it was being orphaned")
 
+    # One patch removes the marks, and the owner references that would still delete the object.
     former_owners = decision.former_owners | hooks_of(owner).former_owners(decision, owner, found)
-    if decision.keeps_origin:
+    if decision.keeps_origin:  # its deletion is only unconfirmed, so it stays marked with its parent's name
         operations = leaving_patch(found, key, owner.manager, owner.title, exists=options.exists)
         former_owners |= {owner.parent}
     else:
@@ -167,13 +183,16 @@ async def orphan(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
             operations += without_owner(found, reference["uid"])
     if decision.labels_orphan:
         operations += _orphan_label(found)
-    # The first operation only tests that the object is unchanged.
-    if len(operations) > 1:
+
+    has_changes = len(operations) > 1  # the first operation only tests that the object is unchanged
+    if has_changes:
         found = await options.cluster.json_patch(
             resource, key.namespace, key.name, operations, actor=actor_for(owner), proof=proof_for(owner)
         )
-    digest = orphan_digest(whole | {"metadata": found["metadata"]}) if whole and not decision.keeps_origin else ""
-    return Outcome(decision, None, live=observe(found), wrote=len(operations) > 1, orphan_digest=digest)
+    digest = ""
+    if whole and not decision.keeps_origin:
+        digest = orphan_digest(whole | {"metadata": found["metadata"]})
+    return Outcome(decision, None, live=observe(found), wrote=has_changes, orphan_digest=digest)
 
 
 def _orphan_label(found: Manifest) -> list[Manifest]:

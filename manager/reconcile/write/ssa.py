@@ -1,4 +1,8 @@
-"""Sends one server-side apply, including the reads and patches that a target may require."""
+"""Sends one server-side apply, including the reads and patches that a target may require.
+
+`prepare` builds the request, and reads the live object only if the request depends on it. `send` sends it.
+A JSON patch changes the resourceVersion, so a function that may patch returns the decision for the patched object.
+"""
 
 from collections.abc import Awaitable, Container, Iterable
 from dataclasses import replace
@@ -45,8 +49,9 @@ async def repair_ownership(cluster: Cluster, owner: Owner, decision: Decision) -
     if decision.lost_entry_of and not entries_of(found):
         found = await _track_fields(cluster, owner, decision, live)
 
-    others = (key for key in forgeable_annotations(found["metadata"]) if owner.temporary or not key.endswith(owner.parent))
-    operations = [{"op": "remove", "path": pointer(("metadata", "annotations", key))} for key in others]
+    # The annotations of this parent end with its UID. They stay, unless the parent is temporary.
+    untrusted = (key for key in forgeable_annotations(found["metadata"]) if owner.temporary or not key.endswith(owner.parent))
+    operations = [{"op": "remove", "path": pointer(("metadata", "annotations", key))} for key in untrusted]
     if decision.lost_entry_of:
         operations += without_former_controller(decision, found)
         operations += entries_patch(found, rebuilt_entries(decision, owner, found))
@@ -82,7 +87,7 @@ async def _track_fields(cluster: Cluster, owner: Owner, decision: Decision, live
 async def read(cluster: Cluster, owner: Owner, decision: Decision) -> Manifest:
     """The whole live target, read as the ServiceAccount. Raises Stale if it was deleted or replaced since planning.
 
-    Any change raises Stale if it may be that of a restore, or an edit in a cycle.
+    Any other change also raises Stale, if the apply could otherwise overwrite a restore or a user's edit.
     """
     key = decision.key
     found = await cluster.get(resource_for(decision), key.namespace, key.name, actor=actor_for(owner))
@@ -136,7 +141,8 @@ async def patch(cluster: Cluster, owner: Owner, decision: Decision, operations: 
 async def dry_run_patch(cluster: Cluster, owner: Owner, decision: Decision, operations: list[Manifest]) -> None:
     """Send a JSON patch as a server-side dry run, unless it is empty. Raises the problems of `Cluster.apply`."""
     if operations:
-        key, desired = decision.key, decision.item.desired
+        key = decision.key
+        desired = decision.item.desired
         sensitive = desired is None or desired.write_options.secret
         actor = actor_for(owner, decision)
         await cluster.check_patch(resource_for(decision), key.namespace, key.name, operations, actor=actor, sensitive=sensitive)
@@ -144,9 +150,9 @@ async def dry_run_patch(cluster: Cluster, owner: Owner, decision: Decision, oper
 
 def must_read(decision: Decision, owner: Owner) -> bool:
     """Whether the request cannot be built without the live object."""
-    return needs_live_object(decision) or (
-        decision.item.live is not None and exception_hooks_of(owner).must_read(decision, owner)
-    )
+    if needs_live_object(decision):
+        return True
+    return decision.item.live is not None and exception_hooks_of(owner).must_read(decision, owner)
 
 
 async def prepare(cluster: Cluster, owner: Owner, decision: Decision) -> PreparedApply:
@@ -155,12 +161,14 @@ async def prepare(cluster: Cluster, owner: Owner, decision: Decision) -> Prepare
     Raises Blocked (ControllerTaken), Stale if the object was replaced since planning, and the problems of reading.
     """
     required = must_read(decision, owner)
-    reads = required or may_release_maps(decision) or (owner.temporary and not decision.created)
-    if reads and (found := await try_read(cluster, owner, decision, required=required)):
+    is_temporary_patch = owner.temporary and not decision.created  # as when a permit changes an object that it has not created
+    should_read = required or may_release_maps(decision) or is_temporary_patch
+    if should_read and (found := await try_read(cluster, owner, decision, required=required)):
         return await _prepare_for(cluster, owner, decision, found)
 
     desired = decision.item.desired
-    if decision.item.live is None and desired is not None and desired.policy.merge_lists:
+    merges_lists = desired is not None and desired.policy.merge_lists
+    if decision.item.live is None and merges_lists:
         return prepare_create(decision, owner, await stored_entries(cluster, owner, decision, {}))
     return PreparedApply(decision, to_apply(decision, owner, pinned=True))
 
@@ -178,7 +186,10 @@ async def _prepare_for(cluster: Cluster, owner: Owner, decision: Decision, found
 
 
 async def stored_entries(cluster: Cluster, owner: Owner, decision: Decision, found: Manifest) -> Lists:
-    """The parent's entries of merged lists with the server's defaults, such as the `apiGroup` of a subject, from a dry run."""
+    """The parent's entries of the lists in `policy.mergeLists`, as the server would store them.
+
+    A dry run adds the defaults, such as the `apiGroup` of a subject. Empty if the live lists already have all entries.
+    """
     desired = decision.item.desired
     assert desired is not None  # noqa: S101 - only desired targets are applied
     wanted = lists_in(desired.manifest, desired.policy.merge_lists)
@@ -198,20 +209,26 @@ def _contains_all(live: Container[object], entries: Iterable[object]) -> bool:
     return all(entry in live for entry in entries)
 
 
-async def send(cluster: Cluster, owner: Owner, writing: PreparedApply) -> Applied:
+async def send(cluster: Cluster, owner: Owner, request: PreparedApply) -> Applied:
     """Send the preparatory patch, if any, and then the apply. Raises the problems of `Cluster.apply`."""
-    if writing.whole is not None:
-        tried = await _apply(cluster, owner, writing.decision, writing.whole, force=True, dry_run=True)
-        if writing.end_patch is not None:
-            await dry_run_patch(cluster, owner, writing.decision, writing.end_patch(tried.object))
-    patched = await patch(cluster, owner, writing.decision, list(writing.before)) if writing.before else None
-    if patched is not None and patched.item.live is not None:
-        metadata = writing.body["metadata"] | {"resourceVersion": patched.item.live.version}
-        writing = replace(writing, body=writing.body | {"metadata": metadata})
-    if writing.record_annotation is not None:
-        tried = await send_apply(cluster, owner, writing, dry_run=True)
-        writing = replace(writing, body=annotated(writing.body, *writing.record_annotation(tried.object)))
-    return await send_apply(cluster, owner, writing)
+    # 1. If a permit overrides fields, the object must also be valid after the permit has ended.
+    if request.whole is not None:
+        tried = await _apply(cluster, owner, request.decision, request.whole, force=True, dry_run=True)
+        if request.end_patch is not None:
+            await dry_run_patch(cluster, owner, request.decision, request.end_patch(tried.object))
+
+    # 2. Send the patch, and pin the apply to its result.
+    if request.before:
+        patched = await patch(cluster, owner, request.decision, list(request.before))
+        if patched is not None and patched.item.live is not None:
+            metadata = request.body["metadata"] | {"resourceVersion": patched.item.live.version}
+            request = replace(request, body=request.body | {"metadata": metadata})
+
+    # 3. A permit records its changes in an annotation, which is computed from a dry run.
+    if request.record_annotation is not None:
+        tried = await send_apply(cluster, owner, request, dry_run=True)
+        request = replace(request, body=annotated(request.body, *request.record_annotation(tried.object)))
+    return await send_apply(cluster, owner, request)
 
 
 async def dry_run(cluster: Cluster, owner: Owner, decision: Decision) -> None:
@@ -220,9 +237,10 @@ async def dry_run(cluster: Cluster, owner: Owner, decision: Decision) -> None:
 
 
 async def send_apply(cluster: Cluster, owner: Owner, request: PreparedApply, *, dry_run: bool = False) -> Applied:
-    """Apply, and force it if only merged lists, previous writers or agreeing parents conflict. The body is then pinned.
+    """Apply without force first. After a conflict, apply again with force if all conflicting fields may be taken.
 
-    On an object with `Item.superiors`, `policy.force` also takes effect only after a check of the conflicts.
+    These are merged lists, the fields of previous writers, and those on which another parent agrees. The body is then pinned.
+    If a parent with precedence manages the object too, `policy.force` also takes effect only after this check.
     """
     decision = request.decision
     body = request.body
@@ -230,6 +248,7 @@ async def send_apply(cluster: Cluster, owner: Owner, request: PreparedApply, *, 
     try:
         return await _apply(cluster, owner, decision, body, dry_run=dry_run)
     except Conflict as problem:
+        # Leave out the conflicts that may be forced. If any remains, the apply fails with only those.
         others = {field: manager for field, manager in problem.fields.items() if field not in request.merged}
         others = without_managers(others, request.previous)
         conflicts = unforceable_conflicts(decision, others)
@@ -238,6 +257,7 @@ async def send_apply(cluster: Cluster, owner: Owner, request: PreparedApply, *, 
         if conflicts:
             raise Conflict(str(problem), conflicts) from problem
 
+    # The remaining `others` are parents that agree on the values. Send these as the server would store them.
     if others and not dry_run and not decision.forces:
         stored = await _apply(cluster, owner, decision, body, force=True, dry_run=True)
         body = as_stored(body, stored.object, owner.manager)

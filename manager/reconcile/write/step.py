@@ -69,12 +69,12 @@ class Turns:
 
 @value_class
 class ApplyHooks:
-    """The callbacks and options for `apply_plan`. `until`, `whole` and `stopped` are passed on to `ExecuteOptions`."""
+    """The callbacks and options for `apply_plan`."""
 
     write: Save  # saves the records and the status
     again: Callable[[frozenset[Key]], Awaitable[Plan]]  # plans the targets that changed concurrently
-    until: datetime | None = None
-    whole: bool = False
+    until: datetime | None = None  # nothing is applied from this time on
+    whole: bool = False  # after a failure, skip the later groups of targets
     turns: Turns = field(default_factory=Turns)
     stopped: Stopped = never
     is_partial: bool = False  # the plan has only a few units, so the status need not show that they are in progress
@@ -136,7 +136,8 @@ async def _record_first(ctx: ReconcileContext, state: ParentState, plan: Plan, h
     before = {key: state.records.get(key) for key in pending}
     state.put_all(pending)
     try:
-        if not (hooks.is_partial and await state.save_shards()):
+        is_saved = hooks.is_partial and await state.save_shards()  # the TargetRecords alone may be enough
+        if not is_saved:
             await hooks.write()
     except BaseException:
         # Otherwise the next reconcile would treat the unsaved records as stored, and would create the targets.
@@ -163,12 +164,17 @@ class _Outcomes:
     unsent: set[Key]  # the writes without an outcome
     stale: set[Key] = field(default_factory=set)  # the targets to plan again
     failed: dict[str, list[Problem]] = field(default_factory=dict)  # by unit
-    outages: int = 0
-    pruned: int = 0
+    outages: int = 0  # the writes that have failed with Unavailable
+    pruned: int = 0  # the removals that count against the delete budget
     data: int = 0  # the deletions of data
     result: Result = field(default_factory=Result)
 
+    def is_long_outage(self, width: int) -> bool:
+        """Whether the outage has just reached `REPORT_AFTER` writes, and more than one round of writes is still to come."""
+        return self.outages == REPORT_AFTER and len(self.unsent) > width
+
     def count(self, outcome: Outcome, *, is_last_attempt: bool) -> None:
+        """Add an outcome to the counts, and to the stale or the failed targets."""
         decision = outcome.decision
         self.unsent.discard(decision.key)
         self.outages += isinstance(outcome.problem, Unavailable)
@@ -192,10 +198,14 @@ async def _execute(
     *,
     is_last_attempt: bool,
 ) -> _Outcomes:
-    """Execute a plan once. In the last attempt, a stale target counts as failed."""
+    """Execute a plan once, record each outcome, and then run the restarts and the health checks.
+
+    `replaced` has the records from before the pending ones. In the last attempt, a stale target counts as failed.
+    """
     outcomes = _Outcomes(unsent={decision.key for decision in plan.writes})
     before = {key: state.records.get(key) for key in map(attrgetter("item.key"), plan.decisions)}
-    checks, restarts = HealthChecks(ctx, state, plan.owner), Restarts(ctx, state)
+    checks = HealthChecks(ctx, state, plan.owner)
+    restarts = Restarts(ctx, state)
 
     state.in_flight.update(outcomes.unsent)
     try:
@@ -209,18 +219,17 @@ async def _execute(
                 _record_outcome(ctx, state, outcome, outcomes.result)
                 checks.add(outcome)
                 restarts.add(outcome, replaced.get(key, before[key]))
+
+            # Count the writes that are throttled if they repeat.
             if outcome.wrote and is_repair(decision):
                 state.retries.repaired(key, ctx.clock.monotonic())
             if outcome.wrote and is_rewrite(decision):
                 state.retries.rewrote(key, state.parent.generation, ctx.clock.monotonic())
+
             outcomes.count(outcome, is_last_attempt=is_last_attempt)
             if key in outcomes.stale:  # no urgent batch may decide about it before it is planned again
                 state.in_flight.add(key)
-            if (
-                isinstance(outcome.problem, Unavailable)
-                and outcomes.outages == REPORT_AFTER
-                and len(outcomes.unsent) > ctx.settings.width
-            ):
+            if isinstance(outcome.problem, Unavailable) and outcomes.is_long_outage(ctx.settings.width):
                 await _report_outage(state, hooks, outcome.problem)
     finally:
         state.in_flight.difference_update(decision.key for decision in plan.writes)
@@ -228,15 +237,23 @@ async def _execute(
     state.pruned = with_removals(state.pruned, outcomes.pruned, ctx.clock.now().timestamp(), outcomes.data)
     for unit, problem in (*await restarts.run(outcomes.result), *await checks.run()):
         outcomes.failed.setdefault(unit, []).append(problem)
-    unfinished = {unit_of(decision) for decision in plan.decisions if decision.key in outcomes.stale} if outcomes.stale else set()
+    _update_backoff(state, plan, outcomes)
+    return outcomes
+
+
+def _update_backoff(state: ParentState, plan: Plan, outcomes: _Outcomes) -> None:
+    """Reset the back-off of the units that have succeeded, and requeue those that have failed."""
+    unfinished = set[str]()
+    if outcomes.stale:
+        unfinished = {unit_of(decision) for decision in plan.decisions if decision.key in outcomes.stale}
     for unit in {unit_of(decision) for decision in plan.decisions} - outcomes.failed.keys() - unfinished:
         state.retries.reset(unit)
     for unit, problems in outcomes.failed.items():
         outcomes.result.merge(retry(state, unit, problems))
-    return outcomes
 
 
 async def _report_outage(state: ParentState, hooks: ApplyHooks, problem: Problem) -> None:
+    """Log an outage, and save the status while the other writes go on."""
     logger().warning("writes are failing", parent=str(state.parent), reason=str(problem.reason), message=str(problem))
     if not state.parent.traits.has_groups:
         return
@@ -274,6 +291,7 @@ def settle_outcome(ctx: ReconcileContext, state: ParentState, outcome: Outcome) 
 
 
 def _record_outcome(ctx: ReconcileContext, state: ParentState, outcome: Outcome, result: Result) -> None:
+    """Put the new record into the state, add the requeues and watches to `result`, and tell the controller."""
     decision = outcome.decision
     record = outcome.record
     desired = decision.item.desired
@@ -291,7 +309,8 @@ def _record_outcome(ctx: ReconcileContext, state: ParentState, outcome: Outcome,
 
     if isinstance(outcome.problem, Conflict):
         ctx.observer.conflict(state.parent)
-    if outcome.wrote and decision.verb in (Verb.ORPHAN, Verb.RELEASE) and decision.message:  # orphaned in spite of its policy
+    was_kept = outcome.wrote and decision.verb in (Verb.ORPHAN, Verb.RELEASE)
+    if was_kept and decision.message:  # the message says why it was orphaned in spite of its policy
         ctx.observer.event(state.parent, "Warning", decision.reason, f"{decision.key}: {decision.message}")
     ctx.scheduler.settled(state, outcome)
     ctx.observer.settled(state, outcome)

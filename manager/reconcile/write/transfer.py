@@ -1,4 +1,8 @@
-"""Lets a parent inherit the previous writer's fields before its apply, if a dry run accepts the result."""
+"""Lets a parent inherit the previous writer's fields before its apply, if a dry run accepts the result.
+
+A server-side apply removes only the fields that its own manager had. So when a parent takes an object over, a patch first
+moves the previous writer's fields into the parent's managedFields entry. The apply then removes those that it does not name.
+"""
 
 from dataclasses import replace
 
@@ -58,18 +62,19 @@ async def planned_dry_run(cluster: Cluster, owner: Owner, decision: Decision) ->
 
 
 async def _read(cluster: Cluster, owner: Owner, decision: Decision) -> Manifest:
+    """The whole target, or only its metadata if the ServiceAccount may not get it."""
     return await try_read(cluster, owner, decision, required=False) or await read_unchanged_metadata(cluster, owner, decision)
 
 
 @value_class
 class PlannedTransfer:
-    """A transfer that has not been written. `after` and `previous` are from `after_transfer`."""
+    """A transfer that has not been written."""
 
     cluster: Cluster
     owner: Owner
     decision: Decision
-    after: Manifest
-    previous: frozenset[str]
+    after: Manifest  # the object after the transfer, and before the apply
+    previous: frozenset[str]  # the field managers whose values the apply may overwrite
 
     @classmethod
     async def of(cls, cluster: Cluster, owner: Owner, decision: Decision, found: Manifest) -> PlannedTransfer:
@@ -83,19 +88,24 @@ class PlannedTransfer:
         No request can combine both steps. The server merges the manifest, the inherited fields are removed from that
         result, and the server then checks the rest and adds its defaults.
         """
+        # 1. Let the server merge the manifest. The old fields are still there, so they may cause a rejection.
         request = await prepare(self.cluster, self.owner, self.decision)
         request = replace(request, previous=request.previous | self.previous)
-        unexplained = None
+        unexplained = None  # a rejection that the manifest may have caused
         try:
             merged = (await send_apply(self.cluster, self.owner, request, dry_run=True)).object
         except Rejected as problem:
-            unexplained = None if await self._old_fields_explain(problem) else problem
+            if not await self._old_fields_explain(problem):
+                unexplained = problem
             merged = self.after
 
+        # 2. Remove the inherited fields that the manifest does not have.
         merged = with_entries(merged, entries_of(self.after))
         result = simulate_apply(merged, request.body, self.owner.manager)
         if result == merged:
             return result
+
+        # 3. Let the server check the result. It is only simulated, so not every rejection counts.
         try:
             return await self._check_result(result)
         except Rejected as problem:
@@ -106,6 +116,7 @@ class PlannedTransfer:
             return result
 
     async def _check_result(self, result: Manifest) -> Manifest:
+        """Replace the object with `result` in a server-side dry run, and return the response."""
         key = self.decision.key
         desired = self.decision.item.desired
         return await self.cluster.check_patch(
