@@ -1,4 +1,8 @@
-"""Gathers the evidence by which a wave ends or a rollout halts: the render problems, and the health of the targets."""
+"""Gathers the evidence by which a wave ends or a rollout halts: the render problems, and the health of the targets.
+
+A unit is *pending* while it waits for its wave. A target's health is *outdated* if its status may still describe the spec
+from before the last apply. A failure that is older than the rollout does not halt it.
+"""
 
 from datetime import datetime
 
@@ -31,7 +35,8 @@ def render_problems(state: ParentState, rollout: RolloutState) -> list[UnitProbl
     pending = rollout.progress.pending
     found = []
     for failure in state.last_plan.all_problems():
-        if survey.is_immediate(failure.group.path) or not survey.can_halt(failure, state.records.parts):
+        skips_waves = survey.is_immediate(failure.group.path)  # its group has `policy.rollout: Immediate`
+        if skips_waves or not survey.can_halt(failure, state.records.parts):
             continue
         awaits_its_wave = failure.unit in pending and failure.unit not in rollout.progress.failures
         if not _failed_before(rollout, failure) and not awaits_its_wave:
@@ -51,9 +56,11 @@ def wave_evidence(state: ParentState, rollout: RolloutState) -> Evidence:
 
     problems = ((failure.unit, failure.problem.reason) for failure in render_problems(state, rollout))
     leaving = state.leaving
+    # A unit that has not rendered since before the rollout cannot prune its unwanted targets.
     cannot_prune = {failure.unit for failure in state.last_plan.all_problems() if _failed_before(rollout, failure)}
 
     def is_ignored(record: Record) -> bool:
+        """Whether a target cannot halt the rollout: a rotation without `wait`, an older failure, or a failure of its item."""
         if rollout.survey.current_groups.restarts_without_wait(record):
             return True
         is_left_over = record.unit in cannot_prune and not rollout.survey.is_rendered(record)
@@ -77,11 +84,17 @@ async def read_health_again(ctx: ReconcileContext, state: ParentState, progress:
     checks.repeat(state.records.of(progress.position.earlier - progress.position.current), trust_watch=True)
     restarts = Restarts(ctx, state)
     restarts.repeat(state.records.of(progress.position.current))
-    return dict((*await checks.run(), *await restarts.run(result)))
+
+    health_problems = await checks.run()
+    restart_problems = await restarts.run(result)
+    return dict((*health_problems, *restart_problems))
 
 
 def health_polls(ctx: ReconcileContext, state: ParentState, progress: Progress, evidence: Evidence, now: datetime) -> Result:
-    """Without a watch, read the awaited units often at first, and all changed units during an interval."""
+    """The requeues that replace a watch, if the controller may not watch the kind of a target.
+
+    An awaited unit is read often at first, and then less often. In the interval between two waves, the whole parent is polled.
+    """
     result = Result()
     awaits_health = progress.phase is Phase.PROGRESSING and state.health
     if not awaits_health or not ctx.scheduler.unwatched(state):

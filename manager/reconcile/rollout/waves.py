@@ -8,6 +8,7 @@ A reconcile calls these methods of `Waves` in order:
     report      judge the current wave, and save the next one
 
 `forecast` and `pace_access` serve the search for withdrawn access, which also runs outside these steps.
+The *fleet* is the units that take part. A unit is *pending* until its wave starts, and then *due* until it is applied.
 """
 
 from collections.abc import Callable
@@ -143,12 +144,14 @@ class Waves:
                 self._state.put(key, update(record))
 
     async def forecast(self, intent: Intent, reads: Reads) -> Callable[[Decision], bool]:
-        """A test of whether a decision would wait for a wave. It stores nothing.
+        """Return a function that tests whether a decision would wait for a wave. Nothing is stored.
 
         The first wave counts as started, and so do the waves that `pace_access` has started.
         """
         if intent.rollout is None:
             return lambda _decision: False
+
+        # 1. Compute the progress that `start` would reach.
         stored = Progress.of(self._state.inventory.status)
         survey = await self._survey(intent, intent.rollout, reads, stored)
         progress = begin(stored, survey.fleet, survey.revision(stored), self._requests)
@@ -161,6 +164,7 @@ class Waves:
             progress = _with_pending(progress, progress.pending - access.started_in(progress))
         self._forecast = (progress, survey.fleet)
 
+        # 2. Build the test. Give each removal the record that `start` would store, which marks it as withdrawn in waves.
         plan_ctx = self._ctx.scheduler.plan_context(self._state.parent)
         tenants = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).tenants or plan_ctx.tenancy.tenants
         waits = Waiting(progress, survey.fleet.units, tenants, survey.changing(progress), survey.current_groups)
@@ -183,11 +187,16 @@ class Waves:
         now = self._ctx.clock.now()
         keys = (key for key, revocation in state.revocations.items() if revocation.reason == Reason.ROLLOUT_PENDING)
         waiting = frozenset(state.records[key].unit for key in keys if key in state.records)
+        progress, fleet = self._forecast
         before = state.access_waves or AccessWaves()
-        state.access_waves = after = before.advanced(*self._forecast, waiting, self._requests, now)
+        after = before.advanced(progress, fleet, waiting, self._requests, now)
+        state.access_waves = after
+
         if after.due:
             return Result({WHOLE: (after.due - now).total_seconds()})
-        return Result() if after == before else Result({WHOLE: 0.0})
+        if after != before:  # the next reconcile acts on the change
+            return Result({WHOLE: 0.0})
+        return Result()
 
     async def store(self, save: Save) -> None:
         """Store a rollout that `start` has begun, before its first write."""
