@@ -71,7 +71,7 @@ async def plan_units(
     actor = Actor(account(intent, parent.namespace, plan_ctx.accounts), parent.uid)
     owner = await _owner(plan_ctx, parent, intent, actor.identity)
     selection, units, frozen = await _select(plan_ctx, parent, intent, request.units)
-    if skipped := skipped_named_namespaces(parent, records.units):  # a parent from an earlier release may skip `kube-*`
+    if skipped := skipped_named_namespaces(parent, records.units):  # a parent from before an upgrade may skip `kube-*`
         units = [unit for unit in units if unit.namespace not in skipped]
 
     # 2. Read the sources, and render. A rendering that exceeds the memory of concurrent plans is repeated with new inputs.

@@ -47,7 +47,7 @@ async def propose_outside(
     except Invalid:  # the caller reports it; without a scope, no target is known to be outside
         return Proposal(Plan(owner_of(parent, None), ()))
 
-    # Find the targets that have left the scope. `kept` has those that a parent from an earlier release keeps.
+    # Find the targets that have left the scope. `kept` has those that a parent from before an upgrade keeps.
     has_left = departures(intent, plan_ctx.tenancy, plan_ctx.reserved)
     kept = kept_departures(parent, intent, records, plan_ctx.tenancy, has_left)
     left = []
