@@ -13,7 +13,7 @@ from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Invalid, Unavailable
 from copyhold.manager.admission.responses import ALLOWED, deny
 from copyhold.manager.admission.webhooks import PARENT_KINDS
-from copyhold.policy.render.hints import default_scope_hints
+from copyhold.policy.render.scope_hints import default_scope_hints
 from copyhold.policy.rollout.workloads import declared_interval_warnings
 from copyhold.policy.tenancy import Tenancy
 

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from copyhold.apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
 from copyhold.manager.controller.cache import Cache
 from copyhold.policy.plan.order import Plan
-from copyhold.policy.plan.postponing.target_limit import admitted, new_targets, within_limit
+from copyhold.policy.plan.postponing.target_limit import count_admitted, new_targets, within_limit
 
 if TYPE_CHECKING:  # `copyhold rbac` needs no reconciler
     from copyhold.manager.reconcile.state.parent_state import ParentState
@@ -49,4 +49,4 @@ class TargetLimit:
 
     def _count(self, uid: str, stored: int = 0) -> int:
         state = self.states.get(uid)
-        return stored if state is None else max(admitted(state.records), self._reserved.get(uid, 0))
+        return stored if state is None else max(count_admitted(state.records), self._reserved.get(uid, 0))

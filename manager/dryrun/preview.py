@@ -55,18 +55,13 @@ from copyhold.policy.ssa.outcomes import after_create, remaining, with_owner
 from copyhold.policy.ssa.ownership import field_manager
 from copyhold.policy.ssa.payload import SERVER_SET, identity_only, is_mark
 from copyhold.policy.ssa.simulate import fields_lost_on_release, held_by_others, simulate_apply
+from copyhold.policy.write.lost_entries import may_have_lost_entry, rebuilt_entries
+from copyhold.policy.write.manifest_edits import without_paths
+from copyhold.policy.write.metadata_update import metadata_update
 from copyhold.policy.write.recreation import changes_type
 from copyhold.policy.write.rejections import leftovers, recreates, take_leftovers_patch, with_remedy
 from copyhold.policy.write.transfers import after_transfer, may_inherit, predicted_note
-from copyhold.policy.write.write_options import (
-    as_sole_owner,
-    may_have_lost_entry,
-    metadata_update,
-    needs_live_object,
-    prepare_apply,
-    rebuilt_entries,
-    without,
-)
+from copyhold.policy.write.write_options import as_sole_owner, needs_live_object, prepare_apply
 
 if TYPE_CHECKING:  # it loads a part of the embedded cluster, which the Python library does not need
     from copyhold.manager.dryrun.folder import Folder
@@ -250,7 +245,7 @@ class DryRun:
         if before is None:
             return Preview(result=after)
         taken = _taken_fields(writing, before, owner) if decision.forces else {}
-        return replace(_compare(before, without(after, desired.nulls), taken), note=note)
+        return replace(_compare(before, without_paths(after, desired.nulls), taken), note=note)
 
     async def _preview_rejected(self, problem: Rejected, decision: Decision, owner: Owner, before: Manifest) -> Preview:
         """Preview a rejected apply that the controller would fix by recreating the object or by taking fields.
@@ -322,7 +317,7 @@ def _simulate(decision: Decision, owner: Owner, live: Manifest) -> Preview:
     contested = _taken_fields(writing, live if decision.forces else inherited, owner)
     if conflicts := unforceable_conflicts(decision, contested):
         return Preview(taken=conflicts)
-    after = without(simulate_apply(inherited, writing.body, owner.manager), desired.nulls)
+    after = without_paths(simulate_apply(inherited, writing.body, owner.manager), desired.nulls)
     after = with_owner(inherited, after, writing.body, owner.manager)
     return replace(
         _compare(live, after, disputed(desired, contested)), note=predicted_note(decision, inherited) if inherits else None

@@ -45,7 +45,7 @@ from copyhold.policy.kube.timestamps import format_time, parse_time
 from copyhold.policy.owner_status import ITEMS, READY, ready_in
 from copyhold.policy.plan.order import Plan
 from copyhold.policy.prune.expiry import has_ended, never_orphaned, revocable, seconds_left, with_ends
-from copyhold.policy.render.hints import health_hints
+from copyhold.policy.render.source_hints import health_hints
 from copyhold.policy.ssa.ownership import library_prefix
 
 OUTDATED = "a newer generation has been reconciled: read the owner again, and rebuild the groups"

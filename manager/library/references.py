@@ -6,7 +6,7 @@ from copyhold.apis.intent import Group
 from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Blocked, Invalid
 from copyhold.manager.kube.interfaces import Cluster
-from copyhold.policy.render.placement import check_document
+from copyhold.policy.render.documents import check_document
 from copyhold.policy.ssa.references import refers_to, without_reference
 from copyhold.policy.wording.lists import some
 

@@ -21,7 +21,7 @@ from copyhold.manager.reconcile.rollout.waves import Waves
 from copyhold.manager.reconcile.run import Run
 from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
 from copyhold.manager.reconcile.write.backoff import retry
-from copyhold.policy.render.hints import ScopeHints
+from copyhold.policy.render.scope_hints import ScopeHints
 
 _CAN_STILL_RENDER = (Reason.DEPENDENCY_NOT_READY, Reason.DEPENDENCY_CYCLE, Reason.IMPERSONATION_FAILED)
 """A parent that is blocked for one of these reasons is still rendered, to find its withdrawn access."""

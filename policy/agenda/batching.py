@@ -13,7 +13,7 @@ from copyhold.policy.plan.decision import Decision
 from copyhold.policy.plan.order import Plan
 from copyhold.policy.prune.budget import LimitedPlan
 from copyhold.policy.record_index import RecordIndex
-from copyhold.policy.render.items import shared_by
+from copyhold.policy.render.rivals import shared_by
 from copyhold.policy.ssa.payload import Desired
 from copyhold.policy.state.layout import Layout, ShardBy, shard_order
 

@@ -1,4 +1,8 @@
-"""Builds the body of an apply, with the preconditions that its decision needs."""
+"""Builds the body of an apply, with the preconditions that its decision needs.
+
+A plain server-side apply would create a missing object, and would write to one that has been replaced. A create therefore sends
+`resourceVersion: "1"`, which fails if the object exists. Every other apply sends the UID that the plan has seen.
+"""
 
 from collections.abc import Callable
 
@@ -18,9 +22,11 @@ class PreparedApply:
     before: tuple[Manifest, ...] = ()
     merged: frozenset[str] = frozenset()  # the paths of merged lists, which are taken over even without `force`
     previous: frozenset[str] = frozenset()  # the field managers whose values the apply may overwrite
-    whole: Manifest | None = None  # the body with the values that `before` writes to a permit's record; it must be valid too
+
+    # Only for an exception: a permit has overridden fields of the object, and an annotation records their earlier values.
+    whole: Manifest | None = None  # the body with the values that `before` writes to that record; it must be valid too
     end_patch: Callable[[Manifest], list[Manifest]] | None = None  # a permit's end, given the result of `whole`; likewise
-    record_annotation: Callable[[Manifest], tuple[str, str]] | None = None  # a permit's record, given the result of a dry run
+    record_annotation: Callable[[Manifest], tuple[str, str]] | None = None  # that record, given the result of a dry run
 
 
 @value_class
@@ -36,29 +42,41 @@ class Draft:
 def to_apply(decision: Decision, owner: Owner, *, pinned: bool) -> Manifest:
     """Build the payload of a Create, Adopt or Apply. It is bound to the observed object's UID, or else create-only.
 
-    `pinned` also binds it to the observed resourceVersion if the target has a condition or is taken over. Of two parents
-    that share a field manager, the second then sees that the first has adopted the object. It does the same if the parent's
-    managedFields entry was just rebuilt, because a restore may overwrite that entry before the apply arrives. The version
-    also ties the apply to the fields that it has inherited, and limits a forced apply to the conflicts with parents that agree.
-    In a cycle, it keeps `force` from undoing an edit that the plan has not seen. Of two permits that join an object at once,
-    the second must see what the first has applied.
+    With `pinned`, it is also bound to the observed resourceVersion if the decision depends on that.
     """
     desired = decision.item.desired
     live = decision.item.live
     assert desired is not None  # noqa: S101 - only desired targets are applied
     if live is None:
         return payload(desired, owner.parent, owner.account, created=decision.created, version="1", title=owner.title)
-    takes = (desired.write_options.take and decision.verb == Verb.ADOPT) or decision.reason == Reason.TAKE_OVER
-    inherits = owner.predecessor or decision.item.transfer_from or decision.has_inherited
-    binding = desired.policy.condition or decision.may_be_restored or takes or inherits or desired.peers or decision.may_undo_edit
-    joins = owner.temporary and decision.item.is_joinable
-    version = live.version if pinned and (binding or joins) else ""
+
+    version = live.version if pinned and _depends_on_version(decision, desired, owner) else ""
     return payload(
         desired, owner.parent, owner.account, created=decision.created, uid=live.uid, version=version, title=owner.title
     )
 
 
+def _depends_on_version(decision: Decision, desired: Desired, owner: Owner) -> bool:
+    """Whether the apply must fail if the object has changed since the plan."""
+    if desired.policy.condition:
+        return True
+    # A restore may overwrite a rebuilt managedFields entry before the apply arrives.
+    if decision.may_be_restored:
+        return True
+    # Of two parents that share a field manager, the second must see that the first has adopted the object.
+    if (desired.write_options.take and decision.verb == Verb.ADOPT) or decision.reason == Reason.TAKE_OVER:
+        return True
+    # The apply is tied to the fields that it has inherited.
+    if owner.predecessor or decision.item.transfer_from or decision.has_inherited:
+        return True
+    # A forced apply may overwrite only the fields of parents that agree. In a cycle, it must not undo an unseen edit.
+    if desired.peers or decision.may_undo_edit:
+        return True
+    # Of two permits that join an object at once, the second must see what the first has applied.
+    return owner.temporary and decision.item.is_joinable
+
+
 def has_merged(decision: Decision) -> bool:
-    """Whether the live object may have entries of this parent in merged lists."""
+    """Whether the live object may have entries of this parent in the lists of `policy.mergeLists`."""
     live = decision.item.live
     return live is not None and (live.lists or any(hold.lists for hold in live.holdings))

@@ -2,6 +2,9 @@
 
 Each plan has a higher number than all records. A target keeps the number of the plan that withdrew it (stopped rendering it), or
 that first tried its manifest. A failure with a lower number than a removal existed before that removal.
+
+For example, an edit renames the ConfigMap `a` to `b`. The record of `a` gets the number of that plan, and the replacement `b`.
+If `b` fails, its record has the same number, so the gates keep `a`. A target that had failed earlier does not keep it.
 """
 
 import re
@@ -29,7 +32,7 @@ _Place = tuple[str, ...]
 def number_plan(plan: Plan, records: RecordIndex, follows: Callable[[Record], bool] = lambda _record: False) -> Plan:
     """The plan with its number. The record of each withdrawn target gets the number, its replacement and its cause.
 
-    `follows` gives `PendingChange.follows`.
+    `follows` tells whether only a change of an object in its own namespace has withdrawn a target.
     """
     plan = replace(plan, number=records.latest + 1)
     unrendered = [
@@ -38,6 +41,7 @@ def number_plan(plan: Plan, records: RecordIndex, follows: Callable[[Record], bo
     if not unrendered:
         return plan
 
+    # 1. Number the withdrawals.
     wanted = {decision.key: decision for decision in plan.decisions if decision.item.desired is not None}
     changing = {decision.source.unit for decision in wanted.values() if decision.writes}
     withdrawn = {
@@ -46,6 +50,7 @@ def number_plan(plan: Plan, records: RecordIndex, follows: Callable[[Record], bo
         if _withdraws(decision, record, changing)
     }
 
+    # 2. Find their replacements, and put the result into their records.
     withdrawals = [(record, withdrawn[decision.key]) for decision, record in unrendered if decision.key in withdrawn]
     names = _replacements(withdrawals, wanted)
     group_ids = _edited_groups(wanted)
@@ -76,6 +81,7 @@ def _edited_groups(wanted: Mapping[Key, Decision]) -> dict[str, str]:
 
 
 def _withdraws(decision: Decision, record: Record, changing_units: set[str]) -> bool:
+    """Whether a target that is not rendered counts as withdrawn. `changing_units` are those with a write in this plan."""
     if decision.verb in PRUNES or decision.reason == Reason.NAMESPACE_CORDONED:
         return True
     # After a render error, it is not yet known whether this change has withdrawn the target.
@@ -84,7 +90,7 @@ def _withdraws(decision: Decision, record: Record, changing_units: set[str]) -> 
 
 
 def withdrawal(record: Record | None) -> PendingChange | None:
-    """The change that withdrew a target, if any."""
+    """The change that withdrew a target, if any. A change with a `payload` is a new manifest instead."""
     if record is None or record.change is None:
         return None
     return None if record.change.payload else record.change
@@ -127,6 +133,7 @@ def _replacements(withdrawn: Sequence[tuple[Record, PendingChange]], wanted: Map
     Targets with a condition are excluded, because they may contain generated data.
     """
     taken = {record.key._replace(name=change.replacement) for record, change in withdrawn}
+    # The latest withdrawals choose first. Within one change, the targets without waves do.
     ordered = sorted(withdrawn, key=lambda pair: (-pair[1].number, pair[0].policy.rollout is Pace.WAVES))
     has_items = any(record.item for record, _ in withdrawn)
     passes = (_place_of_item, _place) if has_items else (_place,)

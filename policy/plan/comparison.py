@@ -1,4 +1,10 @@
-"""Compares an object that a parent manages with its record and its desired state."""
+"""Compares an object that a parent manages with its record and its desired state.
+
+No content is compared. The record has two digests from the last apply: `payload` of the manifest, and `fields` of the parent's
+managedFields entry. Another `payload` means that the rendering has changed (Changed). Other `fields` mean that a client has
+changed the object (Drifted).
+An *exception* is a permit that overrides some fields of the target for a time.
+"""
 
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record, YieldedFields
@@ -13,7 +19,8 @@ OLD_KEYS = "it has keys that are no longer rendered, and an edit of the Template
 
 
 def compare(item: Item, desired: Desired, live: Live, owner: Owner, *, created: bool) -> Reason:
-    """How the object differs from its desired state."""
+    """How the object differs from its desired state. `created` is what the parent label should state."""
+    # 1. Is it the recorded object, with the present manifest?
     record = item.record
     if restored_origin(item, owner) is not None:
         return Reason.RESTORED
@@ -22,26 +29,32 @@ def compare(item: Item, desired: Desired, live: Live, owner: Owner, *, created: 
     if record.payload != desired.digest or record.uid != live.uid:
         return Reason.CHANGED
 
+    # 2. Has another client changed it? A parent without `repair` ignores that.
     repairs = desired.write_options.repair
     mine = live.held_by(owner.manager)
     if mine is None:
         return Reason.DRIFTED if repairs else Reason.UNCHANGED
-    expected = yielding_fields(item, live, mine) if record.has_yielded and _compares_exceptions(record, item) else mine.fields
-    drifted = record.fields != expected or (mine.mark == "created") != created
-    if repairs and drifted:
+    has_exceptions = record.has_yielded and _compares_exceptions(record, item)
+    live_fields = yielding_fields(item, live, mine) if has_exceptions else mine.fields
+    has_drifted = record.fields != live_fields or (mine.mark == "created") != created
+    if repairs and has_drifted:
         return Reason.DRIFTED
 
+    # 3. Is something outdated that the payload digest does not cover?
     if _retains_keys(mine, desired):
         return Reason.KEPT_SINCE_UPGRADE if keeps_keys(mine, desired) else Reason.CHANGED
     if _origin_differs(mine, desired, owner) or record.policy.protect != desired.policy.protect:
         return Reason.CHANGED
     # As a repair, these annotations wait for no wave, and start no rollout after an upgrade.
-    differs = mine.keeps != desired.states_keep or (repairs and is_outdated(mine.lineage, desired.lineage))
-    return Reason.DRIFTED if differs else Reason.UNCHANGED
+    annotations_differ = mine.keeps != desired.states_keep or (repairs and is_outdated(mine.lineage, desired.lineage))
+    return Reason.DRIFTED if annotations_differ else Reason.UNCHANGED
 
 
 def _compares_exceptions(record: Record, item: Item) -> bool:
-    """An upgrade rewrites no target, so a record without the state of the exceptions stays until they have ended."""
+    """Whether the state of the exceptions counts for drift.
+
+    An upgrade rewrites no target, so a record without that state stays until the exceptions have ended.
+    """
     return isinstance(record.fields, YieldedFields) or not any(override.active for override in item.overrides)
 
 
@@ -65,8 +78,8 @@ def _origin_differs(mine: Holding, desired: Desired, owner: Owner) -> bool:
     A permit's policy never changes, and an upgrade does not rewrite the targets of an Active permit. The orphan annotation of a
     library's owner counts as part of the origin.
     """
-    stated = not owner.restores or mine.protection == desired.policy.protection
-    return not stated or mine.orphans != desired.states_orphan
+    protection_differs = owner.restores and mine.protection != desired.policy.protection
+    return protection_differs or mine.orphans != desired.states_orphan
 
 
 def _retains_keys(mine: Holding, desired: Desired) -> bool:

@@ -16,7 +16,7 @@ from copyhold.policy.plan.hooks import hooks_of
 from copyhold.policy.plan.ownership.precedence import unless_locked
 from copyhold.policy.plan.ownership.provenance import is_managed, restored_origin
 from copyhold.policy.plan.ownership.relation import Relation, relation_of
-from copyhold.policy.plan.remedies import being_deleted
+from copyhold.policy.plan.remedies import being_deleted_message
 from copyhold.policy.plan.rules import (
     adopt,
     create,
@@ -80,7 +80,7 @@ def decide(item: Item, owner: Owner) -> Decision:
     if _awaits_own_finalizer(item, owner):
         return Decision(item, Verb.REMOVE, Reason.TERMINATING, created=True)
     decision = _wait(item, owner) or _look_up(item, owner)
-    if item.peers and item.desired is not None:
+    if item.peers and item.desired is not None:  # another parent may protect the whole object
         decision = unless_locked(decision, owner)
     return _with_lost_entry(decision, owner)
 
@@ -93,6 +93,7 @@ def column_of(item: Item) -> str:
 
 
 def _look_up(item: Item, owner: Owner) -> Decision:
+    """The decision from the table, as the hooks of the parent's kind amend it for an existing object."""
     rule: Rule = getattr(TABLE[relation_of(item, owner)], column_of(item))
     decision = rule(item, owner)
     return decision if item.live is None else hooks_of(owner).amend(decision, item.live, owner)
@@ -118,7 +119,7 @@ def _wait(item: Item, owner: Owner) -> Decision | None:
         return None
     if not item.condition:
         return skip(item, owner)
-    return Decision(item, Verb.SKIP, Reason.TERMINATING, being_deleted(item.live.finalizers))
+    return Decision(item, Verb.SKIP, Reason.TERMINATING, being_deleted_message(item.live.finalizers))
 
 
 def _with_lost_entry(decision: Decision, owner: Owner) -> Decision:

@@ -1,4 +1,8 @@
-"""The inputs and the result of the decision about one target. `decide.py` has the table."""
+"""The inputs and the result of the decision about one target. `decide.py` has the table.
+
+`decide(item, owner)` returns a `Decision`. The `Item` has the three views of a target: what was rendered, what is live, and
+what is recorded. The `Owner` is the parent. A `Holding` is the share of one parent in the live object.
+"""
 
 from dataclasses import field, replace
 from enum import StrEnum
@@ -51,10 +55,10 @@ class Owner:
     predecessor: Predecessor | None = None  # the Capsule replication whose targets the parent takes over
     native: bool = True  # its kind is not one of Template Operator
     blocks_namespace: bool = False  # the parent and its namespace are being deleted, so it must not wait for anything
-    local: bool = False  # `Parent.is_local`
-    stalled_at_upgrade: bool = False  # `OldBehaviour.STRICT_WAITS`
-    argument: str = field(default="", compare=False)  # `Parent.argument`, for messages
-    literal_roles: frozenset[str] = field(default=frozenset(), compare=False)  # `bindings.literal_roles`, for messages
+    local: bool = False  # a tenant can write the parent
+    stalled_at_upgrade: bool = False  # it has `OldBehaviour.STRICT_WAITS`, so a new `roleRef` replaces no binding
+    argument: str = field(default="", compare=False)  # how `copyhold rbac` names the parent, for messages
+    literal_roles: frozenset[str] = field(default=frozenset(), compare=False)  # the roles that it names, for messages
     traits: Traits = field(init=False, compare=False, repr=False)
 
     def __post_init__(self) -> None:
@@ -89,9 +93,9 @@ class Item:
     """The inputs of the decision about one target. It is not an item of `forEach`, which is `Desired.item`."""
 
     key: Key
-    desired: Desired | None
-    live: Live | None
-    record: Record | None
+    desired: Desired | None  # None if it is not rendered
+    live: Live | None  # None if the object does not exist
+    record: Record | None  # None if it is not in the inventory
     condition: bool | Problem = True  # a Problem if the condition failed to evaluate or the object could not be read
     known: bool = True  # False if a failure leaves it open whether the parent still wants the target
     peers: tuple[Peer, ...] = ()
@@ -100,10 +104,10 @@ class Item:
     named: frozenset[str] = frozenset()  # the people whom failed items still want in a binding
     is_own_orphan: bool = False  # this parent has orphaned it, and it has not changed since
     is_edited: bool = False  # it was left behind unlocked, and has changed since
-    overrides: tuple[Override, ...] = ()
+    overrides: tuple[Override, ...] = ()  # the permits that override its fields
 
     def proving(self, proof: Proof) -> tuple[Holding, ...]:
-        """The other parents whose inventories confirm this fact."""
+        """The holdings of the other parents whose inventories confirm this fact."""
         return tuple([peer.holding for peer in self.peers if proof in peer.proofs])
 
     def with_proof(self, proof: Proof, *holdings: Holding) -> Item:
@@ -113,7 +117,7 @@ class Item:
 
     @property
     def exclusive(self) -> Digests:
-        """`Record.exclusive`, if it is about the live object."""
+        """The protected fields of an adopted object that were once the parent's alone, if the record has this object."""
         record = self.record
         if record is None or self.live is None or record.uid != self.live.uid:
             return ()
@@ -181,7 +185,7 @@ class Decision:
     keeps_origin: bool = False  # the orphan stays marked with its parent's name, because its deletion is only unconfirmed
     former_owners: frozenset[str] = frozenset()  # the UIDs of the owner references that an orphan loses
     has_inherited: bool = False  # fields have just passed to the parent, and their previous owner may claim them again
-    skips_wave: bool = False  # its item has left, or may have withdrawn access
+    skips_wave: bool = False  # a rollout does not delay it, because its item has left or may have withdrawn access
     left_out: Reason | None = None  # the apply leaves out fields because of an exception, and the record gets this reason
     pins_only_uid: bool = False  # its writes omit the resourceVersion, because another client keeps changing the object
 

@@ -1,4 +1,8 @@
-"""The points at which a parent or a permit takes part in an exception. `policy/permits/exceptions` has the two sides."""
+"""The points at which a parent or a permit takes part in an exception. `policy/permits/exceptions` has the two sides.
+
+An *exception* is a permit that overrides fields of another parent's target for a time. An annotation on the object, the
+permit's *record*, keeps the earlier values for its end. The planner imports no code of permits, so it calls these hooks.
+"""
 
 from collections.abc import Iterable
 from datetime import datetime
@@ -20,7 +24,7 @@ class RecordPatch(NamedTuple):
 
 
 class ExceptionHooks:
-    """The rules of a kind that takes no part. `copyhold/_wiring.py` names the subclass of another kind."""
+    """The defaults, for a kind without exceptions. `copyhold/_wiring.py` names the subclass of another kind."""
 
     def with_overrides(self, item: Item, parent: Parent, parent_of: ParentOf, now: datetime) -> Item:
         """The item with the exceptions that concern the parent. Its object has other parents, which may be deleted."""

@@ -1,14 +1,21 @@
-"""Keeps a query from reading the objects that descend from its own output. A `Lineage` lists what an object was made from."""
+"""Keeps a query from reading the objects that descend from its own output.
+
+For example, parent A copies all Secrets with a label to another namespace, and parent B copies them back. Each would feed the
+other. Every target therefore has an annotation with its `Lineage`: the IDs of the queries and objects that it was made from.
+The `direct` IDs are those of its own group, and the `inherited` ones are those of its sources.
+In this module, an *item* of a query is one object of its result.
+"""
 
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property, reduce
+from itertools import chain
 
 from copyhold.apis.intent import Group, Query
 from copyhold.apis.meta import LINEAGE_PREFIX, MANAGED, Key, Manifest, Ref
 from copyhold.policy.plan.decision import Item
 from copyhold.policy.render.groups import content_digest
-from copyhold.policy.render.hints import Finding
+from copyhold.policy.render.source_hints import Finding
 from copyhold.policy.ssa.lineage import (
     NO_LINEAGE,
     Lineage,
@@ -24,7 +31,7 @@ from copyhold.policy.ssa.ownership import DATA_FIELDS, entry_of, summarize
 
 @dataclass(frozen=True)
 class Screened:
-    """The result of a query, without feedback."""
+    """The result of a query, without the objects that descend from that query."""
 
     query: str  # its `query_id`
     items: list[Manifest]
@@ -33,7 +40,7 @@ class Screened:
 
     @cached_property
     def lineage(self) -> Lineage:
-        """That of the targets that have the result as their context. A template may use any item for any target."""
+        """The lineage of the targets that have this result as their context. A template may use any item for any target."""
         return Lineage(frozenset({self.query}), queries_among(frozenset[str]().union(*self.ancestors)))
 
     @cached_property
@@ -43,7 +50,7 @@ class Screened:
         for item, ancestors in zip(self.items, self.ancestors, strict=True):
             key = Ref.of(item).key
             direct = frozenset({self.query, object_id(key)})
-            siblings = frozenset(fingerprint(format_lineage(each)) for each in _lineages(item) if each.is_copy)
+            siblings = frozenset(fingerprint(format_lineage(lineage)) for lineage in _lineages(item) if lineage.is_copy)
             copies.append((item, Lineage(direct, ancestors, siblings, key if siblings else None)))
         return copies
 
@@ -58,12 +65,13 @@ def screen(items: list[Manifest], query: str, *, reads_own: bool, keys: Collecti
     looped = []
     for item in items:
         lineage = reduce(Lineage.joined, _lineages(item), NO_LINEAGE)
-        is_own = query in lineage.direct
+        is_own = query in lineage.direct  # the query's own group has written it
         if not is_own and query in lineage.inherited:
             looped.append(Ref.of(item).key)
         elif not is_own or reads_own:
             kept.append(item)
             ancestors.append(frozenset() if is_own else lineage.ancestors | _merged_into(item, query, keys))
+
     return Screened(query, items if len(kept) == len(items) else kept, ancestors, looped)
 
 
@@ -84,12 +92,18 @@ def _merged_into(manifest: Manifest, query: str, keys: Collection[str]) -> froze
         if query in lineage.direct and not lineage.is_copy:
             continue
         owned = entry_of(manifest, manager) or {}
-        if not keys or any(f"f:{key}" in owned.get(f"f:{name}", ()) for name in DATA_FIELDS for key in keys):
+        if not keys or _owns_data_key(owned, keys):
             merged |= as_merged(lineage.ancestors)
     return merged
 
 
+def _owns_data_key(owned: Manifest, keys: Collection[str]) -> bool:
+    """Whether the fields of a managedFields entry include one of these keys of a ConfigMap or Secret."""
+    return any(f"f:{key}" in owned.get(f"f:{name}", ()) for name in DATA_FIELDS for key in keys)
+
+
 def _lineages_by_holder(manifest: Manifest, mark: str) -> Iterator[tuple[str, Lineage]]:
+    """The holder and the lineage of each parent whose label on the object is `mark`: "created" or "adopted"."""
     metadata = manifest["metadata"]
     labels = metadata.get("labels") or {}
     if MANAGED in labels and mark in labels.values() and "managedFields" in metadata:
@@ -111,17 +125,19 @@ def distinction(groups: Sequence[Group], group: Group, query: Query) -> str:
 
     It is not the position: after a reordering, a group would mistake its sources for its output, and prune their copies.
     """
-    others = (each for other in groups if other is not group for each in (*other.context, *other.copies))
-    has_twin = any((each.kind, each.index) == (query.kind, query.index) for each in others)
+    other_queries = chain.from_iterable((*other.context, *other.copies) for other in groups if other is not group)
+    has_twin = any((other.kind, other.index) == (query.kind, query.index) for other in other_queries)
     if not has_twin:
         return ""
-    return content_digest(group) if group.name.startswith("resources[") or not group.name else group.name
+    is_unnamed = group.name.startswith("resources[") or not group.name
+    return content_digest(group) if is_unnamed else group.name
 
 
 def independent_targets(group: Group) -> frozenset[str]:
     """The entries of `targets` that do not mention the group's context, and so do not descend from it."""
-    entries = enumerate(group.targets) if group.context else ()
-    return frozenset(f"targets[{at}]" for at, target in entries if "context" not in str(target))
+    if not group.context:
+        return frozenset()
+    return frozenset(f"targets[{position}]" for position, target in enumerate(group.targets) if "context" not in str(target))
 
 
 def cycle_finding(place: str, source: Key) -> Finding:
@@ -132,7 +148,9 @@ def cycle_finding(place: str, source: Key) -> Finding:
 
 def is_detour(item: Item, manager: str) -> bool:
     """Whether another parent already copies the same original to this target. Two detours would feed each other."""
-    if item.desired is None or item.live is None or item.transfer_from or item.live.held_by(manager) is not None:
+    if item.desired is None or item.live is None:
+        return False
+    if item.transfer_from or item.live.held_by(manager) is not None:  # this parent has the target, or is about to get it
         return False
     return any(hold.lineage in item.desired.lineage.siblings for hold in item.managed_by)
 

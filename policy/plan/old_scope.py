@@ -1,4 +1,9 @@
-"""The old behaviours of `status.waitsForEdit` that keep an upgrade from pruning targets, or from reaching more namespaces."""
+"""The old behaviours of `status.waitsForEdit` that keep an upgrade from pruning targets, or from reaching more namespaces.
+
+An upgrade of Copyhold must not change which targets exist. A parent therefore keeps an `OldBehaviour` until its spec is edited.
+This module has those about the scope: a blocked parent keeps the targets whose namespace or Tenant has left, and some parents
+skip the `kube-*` namespaces that they name or select.
+"""
 
 from collections.abc import Callable, Container, Mapping
 from dataclasses import replace
@@ -22,10 +27,11 @@ def kept_departures(
     """The new records of a blocked parent's targets that have left the scope and are kept, or that have returned to it."""
     keeps_all = keeps(parent.object, OldBehaviour.KEEPS_DEPARTED_TARGETS)
     upgraded = keeps_all or keeps(parent.object, OldBehaviour.KEEPS_DEPARTED_TARGETS_IN_TENANT)
-    generation = KeptGeneration(parent.generation)
+    generation = KeptGeneration(parent.generation)  # in `Record.seen`, it keeps the target until the next edit
     tenancy_is_known = not (world.unknown or world.unclear)
 
     def was_left_unpruned(record: Record) -> bool:
+        """Whether the old behaviour covers the target."""
         if record.reason == Reason.PRUNE_BLOCKED:
             return False
         return keeps_all or not is_outside(intent, world, record.ref.namespace)
@@ -44,6 +50,7 @@ def kept_departures(
 
 
 def _back_in_scope(record: Record) -> Record:
+    """The record of a target that no longer needs to be kept."""
     if record.reason == Reason.KEPT_SINCE_UPGRADE:
         return replace(record, reason=Reason.SUCCEEDED, message="", seen=None)
     return replace(record, seen=None)

@@ -60,9 +60,7 @@ def in_apply_order(decisions: Iterable[Decision], *, temporary: bool = False) ->
     For `temporary` access, RBAC objects are applied last. All prunes come first, in one step, so that none waits for another.
     """
     if temporary:
-        return tuple(
-            sorted(decisions, key=lambda decision: (_temporary_step(decision), decision.key.group != RBAC, decision.key))
-        )
+        return tuple(sorted(decisions, key=_temporary_order))
     return tuple(sorted(decisions, key=lambda decision: (_step(decision), decision.key)))
 
 
@@ -76,18 +74,25 @@ def steps(decisions: Sequence[Decision], *, temporary: bool = False) -> list[lis
 
 
 def _step(decision: Decision) -> int:
+    """The step of a decision. Applies have the steps 0 to `LAST`, and prunes follow in the reverse order of ranks."""
     place = rank(decision.key)
     return 2 * LAST - place + 1 if decision.verb in PRUNES else place
 
 
+def _temporary_order(decision: Decision) -> tuple[int, bool, Key]:
+    """The sort key for temporary access. Within a step, RBAC objects come first."""
+    return _temporary_step(decision), decision.key.group != RBAC, decision.key
+
+
 def _temporary_step(decision: Decision) -> int:
+    """The step for temporary access: all prunes, then the applies by rank, and those of RBAC objects last."""
     place = rank(decision.key)
     if decision.verb in PRUNES:
         return -1
     return LAST + place if decision.key.group == RBAC else place
 
 
-def held_back(decisions: Iterable[Decision], message: str) -> tuple[Decision, ...]:
+def block_prunes(decisions: Iterable[Decision], message: str) -> tuple[Decision, ...]:
     """Turn the prunes into Skip PruneBlocked because the delete budget is exceeded. Other decisions are unchanged."""
     return tuple(
         replace(decision, verb=Verb.SKIP, reason=Reason.PRUNE_BLOCKED, message=message) if decision.verb in PRUNES else decision

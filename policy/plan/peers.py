@@ -15,7 +15,10 @@ class Precedence(Enum):
 
 
 class Proof(Enum):
-    """What the inventory of another parent confirms. A user can forge managedFields, so they alone prove none of these."""
+    """What the inventory of another parent confirms. A user can forge managedFields, so they alone prove none of these.
+
+    In each description, "it" is the other parent.
+    """
 
     JOINABLE = auto()
     """It has created the object, and either transfers it or has the same `Kind.sharing_group`. This parent may then join it."""

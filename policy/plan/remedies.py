@@ -27,7 +27,7 @@ NOT_SHARED = advised(
 )
 
 
-def edited(key: Key, annotations: Sequence[str]) -> str:
+def edited_message(key: Key, annotations: Sequence[str]) -> str:
     """The message for an object that has changed since a deleted parent unlocked it."""
     command = join(["kubectl", "annotate", *key_arguments(key), "--overwrite", *annotations])
     return advised(
@@ -37,14 +37,14 @@ def edited(key: Key, annotations: Sequence[str]) -> str:
     )
 
 
-def left_behind(parents: Collection[str], then: str) -> str:
+def left_behind_message(parents: Collection[str], then: str) -> str:
     """The message for an object with the labels of these deleted parents. Their protection would refuse any other remedy."""
     commands = " and ".join(f"`copyhold release --parent {uid}`" for uid in sorted(parents))
     remedy = f"unless you restore that parent, an administrator must run {commands}; then {then}"
     return advised("a deleted parent left the object behind", remedy)
 
 
-def foreign(desired: Desired, *, disposable: bool, deleted: Collection[str] = ()) -> str:
+def foreign_message(desired: Desired, *, disposable: bool, deleted: Collection[str] = ()) -> str:
     """The message for an existing object that the parent does not manage.
 
     The object is not `disposable` if another parent manages it, or if the parent is a permit. The object may then be a source,
@@ -56,26 +56,29 @@ def foreign(desired: Desired, *, disposable: bool, deleted: Collection[str] = ()
             group = desired.groups[0].path
             return advised(what, f"add {desired.key.namespace} to {group}.namespaceNames.exclude")
         return advised(what, RENAME)
+
     may_be_orphan = not desired.own_unit and desired.policy.deletion is Deletion.ORPHAN
-    # With Merge alone, the earlier writer still owns the equal values, so the next change would be a conflict.
     if desired.is_requested_namespace and not deleted:  # a policy would let every item take any Namespace
         remedy = "the item must name another Namespace"
     elif not disposable:
         remedy = ADOPT
     elif may_be_orphan or deleted or desired.is_copy:
         remedy = TAKE
-    else:
+    else:  # with Merge alone, the earlier writer still owns the equal values, so the next change would be a conflict
         remedy = f"{ADOPT}, and policy.force: true to overwrite its values"
-    return left_behind(deleted, remedy) if deleted else advised("the object exists and is not managed by this parent", remedy)
+
+    if deleted:
+        return left_behind_message(deleted, remedy)
+    return advised("the object exists and is not managed by this parent", remedy)
 
 
-def of_tenant(titles: Sequence[str], *, may_take: bool) -> str:
+def local_parents_message(titles: Sequence[str], *, may_take: bool) -> str:
     """The message for the platform, if local parents manage the object."""
     remedy = "set policy.creation: TakeOver to take it from that parent and lose that parent's fields" if may_take else ADOPT
     return advised(f"{some(titles)} manages the object", remedy)
 
 
-def field_taken(desired: Desired, managers: Collection[str], *, permit: bool, local: Collection[str] = ()) -> str:
+def field_taken_remedy(desired: Desired, managers: Collection[str], *, permit: bool, local: Collection[str] = ()) -> str:
     """The remedy for fields that these field managers own. `force` helps against a parent only if that one is `local`."""
     force = "set policy.force: true to overwrite it"
     parents = {manager for manager in managers if manager.startswith(f"{GROUP}/")}
@@ -92,7 +95,7 @@ def field_taken(desired: Desired, managers: Collection[str], *, permit: bool, lo
     return f"restore the field's value; for new permits, {remedy}" if permit else remedy
 
 
-def being_deleted(finalizers: Sequence[str]) -> str:
+def being_deleted_message(finalizers: Sequence[str]) -> str:
     """The message for a rendered target whose old object still exists."""
     if not finalizers:
         return "the object is being deleted"

@@ -1,4 +1,8 @@
-"""The cells of the table in `decide.py`. Each rule gives the decision for one target."""
+"""The cells of the table in `decide.py`. Each rule gives the decision for one target.
+
+The table has already chosen the rule by the parent's relation to the object, so a rule may assume that relation. For example,
+`delete` is called only for an unwanted object that this parent counts as its own.
+"""
 
 from dataclasses import replace
 
@@ -11,7 +15,15 @@ from copyhold.policy.plan.decision import Decision, Item, Owner, Verb
 from copyhold.policy.plan.ownership.precedence import evicts
 from copyhold.policy.plan.ownership.provenance import deleted_parents, is_managed, restored_origin, was_created
 from copyhold.policy.plan.ownership.relocking import accepting_annotations
-from copyhold.policy.plan.remedies import NOT_SHARED, NOT_TAKEN, being_deleted, edited, foreign, left_behind, of_tenant
+from copyhold.policy.plan.remedies import (
+    NOT_SHARED,
+    NOT_TAKEN,
+    being_deleted_message,
+    edited_message,
+    foreign_message,
+    left_behind_message,
+    local_parents_message,
+)
 from copyhold.policy.ssa.origin import LOCAL_TITLE
 from copyhold.policy.ssa.ownership import Live
 from copyhold.policy.ssa.payload import Desired
@@ -66,30 +78,37 @@ def take_over(item: Item, owner: Owner) -> Decision:
         return refuse_takeover(item, owner)
     desired, live = _desired(item), _live(item)
     deleted = deleted_parents(item, live, owner)
-    origins = (origin for origin in live.origins if owner.local or not origin.title.startswith(LOCAL_TITLE))
-    if any(origin.parent in deleted and origin.title != owner.title and origin.is_about(item.key) for origin in origins):
-        return _conflict(item, left_behind(deleted, "this parent takes it over"))
+    if _is_left_by_another(item, live, owner, deleted):
+        return _conflict(item, left_behind_message(deleted, "this parent takes it over"))
     if desired.as_source is not None and desired.as_source.shared:
-        return _conflict(item, foreign(desired, disposable=False))
+        return _conflict(item, foreign_message(desired, disposable=False))
     return Decision(item, Verb.APPLY if is_managed(item, owner) else Verb.ADOPT, Reason.TAKE_OVER, TAKING, created=True)
+
+
+def _is_left_by_another(item: Item, live: Live, owner: Owner, deleted: set[str]) -> bool:
+    """Whether an origin annotation names a deleted parent with another name. The platform ignores those of local parents."""
+    origins = (origin for origin in live.origins if owner.local or not origin.title.startswith(LOCAL_TITLE))
+    return any(origin.parent in deleted and origin.title != owner.title and origin.is_about(item.key) for origin in origins)
 
 
 def refuse(item: Item, owner: Owner) -> Decision:
     """Report that the object exists, with the policy that would adopt it."""
     disposable = not (item.managed_by or owner.temporary)
-    return _conflict(item, foreign(_desired(item), disposable=disposable, deleted=deleted_parents(item, _live(item), owner)))
+    return _conflict(
+        item, foreign_message(_desired(item), disposable=disposable, deleted=deleted_parents(item, _live(item), owner))
+    )
 
 
 def refuse_local(item: Item, owner: Owner) -> Decision:
     """Report the local parents of the object to the platform. No policy helps if the object is a source."""
     if _desired(item).as_source is not None:
         return refuse(item, owner)
-    return _conflict(item, of_tenant([hold.title for hold in item.lower], may_take=not owner.temporary))
+    return _conflict(item, local_parents_message([hold.title for hold in item.lower], may_take=not owner.temporary))
 
 
 def refuse_edited(item: Item, _owner: Owner) -> Decision:
     """Report that the object was edited while it was left behind. Taking it back would protect that edit."""
-    return _conflict(item, edited(item.key, accepting_annotations(item.key, _live(item))))
+    return _conflict(item, edited_message(item.key, accepting_annotations(item.key, _live(item))))
 
 
 def refuse_selected(item: Item, _owner: Owner) -> Decision:
@@ -123,9 +142,11 @@ def update_metadata(item: Item, owner: Owner) -> Decision:
     """Keep the content, and make Copyhold's labels and annotations match the policy."""
     skipped = skip(item, owner)
     mine = _live(item).held_by(owner.manager)
-    if mine is None:
-        return replace(skipped, verb=Verb.SKIP if restored_origin(item, owner) is None else Verb.ADOPT, metadata_only=True)
-    return replace(skipped, metadata_only=metadata_differs(item, _desired(item), mine, owner) or bool(item.transfer_from))
+    if mine is None:  # the parent's managedFields entry is lost
+        is_restored = restored_origin(item, owner) is not None
+        return replace(skipped, verb=Verb.ADOPT if is_restored else Verb.SKIP, metadata_only=True)
+    needs_update = metadata_differs(item, _desired(item), mine, owner) or bool(item.transfer_from)
+    return replace(skipped, metadata_only=needs_update)
 
 
 def join_metadata(item: Item, owner: Owner) -> Decision:
@@ -175,7 +196,7 @@ def after_delete(item: Item, owner: Owner) -> Decision:
     """The decision for a target that was deleted and still exists. A v2 instance does not wait for other finalizers."""
     others = [name for name in (item.live.finalizers if item.live else ()) if name != owner.finalizer]
     may_drop_record = owner.traits.finalizes_targets and others and item.desired is None
-    return Decision(item, Verb.SKIP, Reason.DELETING if may_drop_record else Reason.TERMINATING, being_deleted(others))
+    return Decision(item, Verb.SKIP, Reason.DELETING if may_drop_record else Reason.TERMINATING, being_deleted_message(others))
 
 
 def _desired(item: Item) -> Desired:

@@ -1,4 +1,9 @@
-"""Reads the people in a binding, finds its replacement, and builds the write that removes some of them."""
+"""Reads the people in a binding, finds its replacement, and builds the write that removes some of them.
+
+If a user leaves the `subjects` of a RoleBinding, that access must end even while the rest of the change waits or fails.
+Copyhold then removes only this person from the live binding. `Record.people` has a digest of each person whom the parent has
+applied, which tells them from those whom another client has added.
+"""
 
 from collections.abc import Iterable, Mapping, Set
 from math import inf
@@ -58,6 +63,7 @@ class Subjects:
 
 
 def _person(subject: Manifest) -> Person | None:
+    """The subject as a person, or None if it stands for ServiceAccounts."""
     kind = text_at(subject, "kind")
     name = text_at(subject, "name")
     return Person(kind, name) if kind in _WORKLOADS and not name.startswith(_WORKLOADS[kind]) else None
@@ -68,16 +74,11 @@ def subjects_of(found: Manifest, decision: Decision, owner: Owner) -> Subjects:
     item = decision.item
     subjects = found.get("subjects") or ()
     owned_by_client = False
-    if (
-        item.record is None
-        or not item.record.created
-        or decision.source.policy.merge_lists
-        or (item.managed_by and has_merged(decision))
-    ):
+    if item.record is None or not item.record.created or _shares_subjects(decision):
         subjects = own_entries(found, Member(owner.manager, owner.parent), ".subjects")
     elif item.managed_by and not item.record.payload:  # the parent has applied only its labels
         subjects = ()
-    elif item.desired is not None and not (decision.forces and item.condition is True):
+    elif item.desired is not None and not (decision.forces and item.condition is True):  # no forced apply will follow
         owned_by_client = _is_edited(found)
 
     people = list(map(_person, subjects))
@@ -89,13 +90,19 @@ def subjects_of(found: Manifest, decision: Decision, owner: Owner) -> Subjects:
     )
 
 
+def _shares_subjects(decision: Decision) -> bool:
+    """Whether the subjects may be a merged list, in which only some entries are this parent's."""
+    return bool(decision.source.policy.merge_lists or (decision.item.managed_by and has_merged(decision)))
+
+
 def _is_edited(found: Manifest) -> bool:
+    """Whether a client that is no parent owns the subjects."""
     managers = (entry.get("manager", "") for entry in entries_of(found) if below(entry, ["f:subjects"]) is not None)
     return not all(manager.startswith(MANAGER_PREFIX) for manager in managers)
 
 
 def recorded_people(applied: Desired, owner: Owner) -> Digests | None:
-    """`Record.people` after an apply."""
+    """The digests of the people in an applied binding, for `Record.people`. None if they are not recorded."""
     if not is_binding(applied.key) or not owner.traits.has_groups:
         return None
     people = set(filter(None, map(_person, applied.manifest.get("subjects") or ())))
@@ -121,7 +128,7 @@ def recorded_without(record: Record, removed: Set[Person]) -> Digests | None:
     return shared_digests(set(record.people) - {person.digest for person in removed})
 
 
-def granted(record: Record, people: Set[Person]) -> frozenset[Person]:
+def granted_people(record: Record, people: Set[Person]) -> frozenset[Person]:
     """Those of the people whom the parent is known to have applied."""
     digests = record.people or ()
     return frozenset(person for person in people if person.digest in digests)
@@ -132,7 +139,7 @@ def removable_by_controller(found: Manifest, record: Record, people: frozenset[P
     if not owner.traits.in_controller or observe(found).held_by(owner.manager) is None:
         return frozenset()
     if record.people is not None:
-        return granted(record, people)
+        return granted_people(record, people)
     return people if record.created and not _is_edited(found) else frozenset()
 
 
@@ -148,12 +155,13 @@ class Replacements:
     """The new bindings that do not exist yet. One replaces another binding only for the people that both name."""
 
     def __init__(self, desired: Iterable[Desired] = (), records: Mapping[Key, Record] | None = None) -> None:
-        self._found: dict[str, dict[str, list[tuple[Desired, float]]]] = {}  # by name and namespace: the number of the change
+        # By the name of a person, and then by namespace: each new binding, with the number of the plan that first tried it.
+        self._found: dict[str, dict[str, list[tuple[Desired, float]]]] = {}
         for target in desired:
             record = (records or {}).get(target.key)
             if record is not None and record.uid:
                 continue
-            since = record.change.since if record and record.change else inf
+            since = record.change.since if record and record.change else inf  # an untried binding is later than any withdrawal
             for name in names_in(target):
                 self._found.setdefault(name, {}).setdefault(target.key.namespace, []).append((target, since))
 
@@ -161,6 +169,7 @@ class Replacements:
         """The replacements of a binding for one person. A binding that had failed before the withdrawal is none."""
         withdrawn = (record.change and record.change.number) or inf
         by_namespace = self._found.get(person.name, {})
+        # A RoleBinding is replaced in its namespace or by a ClusterRoleBinding, and a ClusterRoleBinding anywhere.
         namespaces = (record.key.namespace, "") if record.key.namespace else by_namespace
         found = (entry for namespace in namespaces for entry in by_namespace.get(namespace, ()))
         return [target.key for target, since in found if since >= withdrawn and may_replace(target, record)]
@@ -172,13 +181,13 @@ def without_people(found: Manifest, people: Set[Person], owner: Owner) -> Manife
     identity = {
         name: value for name, value in found["metadata"].items() if name in ("name", "namespace", "uid", "resourceVersion")
     }
-    return owned | {"metadata": owned.get("metadata", {}) | identity, "subjects": _remaining(found, people)}
+    return owned | {"metadata": owned.get("metadata", {}) | identity, "subjects": _remaining_subjects(found, people)}
 
 
 def patch_without_people(found: Manifest, people: Set[Person]) -> list[Manifest]:
     """The same as a JSON patch, which leaves the parent without the ownership of the subjects."""
-    return pinned(found, [{"op": "add", "path": "/subjects", "value": _remaining(found, people)}])
+    return pinned(found, [{"op": "add", "path": "/subjects", "value": _remaining_subjects(found, people)}])
 
 
-def _remaining(found: Manifest, people: Set[Person]) -> list[Manifest]:
+def _remaining_subjects(found: Manifest, people: Set[Person]) -> list[Manifest]:
     return [subject for subject in found.get("subjects") or () if _person(subject) not in people]

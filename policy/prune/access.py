@@ -15,7 +15,7 @@ from copyhold.policy.kube.timestamps import parse_time
 from copyhold.policy.plan.changes import withdrawal
 from copyhold.policy.plan.decision import Decision
 from copyhold.policy.plan.deletion import orphans_all
-from copyhold.policy.plan.subjects import Person, Replacements, Subjects, granted, names_in
+from copyhold.policy.plan.subjects import Person, Replacements, Subjects, granted_people, names_in
 from copyhold.policy.prune.evidence import InventoryView
 from copyhold.policy.prune.handover import SHORT_WAIT
 from copyhold.policy.prune.spec_groups import SpecGroups
@@ -117,12 +117,12 @@ class AccessRule:
         condition_is_false = decision.item.condition is False
         client_controls_subjects = condition_is_false and subjects.owned_by_client and not decision.forces
         if record.people is not None and (condition_is_false or subjects.owned_by_client):
-            withdrawn = granted(record, withdrawn)
+            withdrawn = granted_people(record, withdrawn)
         elif client_controls_subjects:
             return Verdict()
         changes_role = _changes_role(decision, subjects)
         if changes_role and cause == Reason.TERMINATING:  # a finalizer delays the replacement
-            return Verdict(granted(record, subjects.people) if subjects.owned_by_client else subjects.people)
+            return Verdict(granted_people(record, subjects.people) if subjects.owned_by_client else subjects.people)
         if changes_role and cause in _WAITS:
             withdrawn = subjects.people  # all lose the previous role, also those whom the manifest still names
         elif changes_role and not (condition_is_false or subjects.owned_by_client):

@@ -15,7 +15,7 @@ from copyhold.apis.values import value_class
 from copyhold.policy.kube.contents import has_data, is_stateless
 from copyhold.policy.plan.changes import is_harmless, is_withdrawn_by_team, with_record
 from copyhold.policy.plan.decision import Decision, Verb
-from copyhold.policy.plan.order import Plan, held_back, in_apply_order
+from copyhold.policy.plan.order import Plan, block_prunes, in_apply_order
 from copyhold.policy.plan.subjects import revokes_people
 from copyhold.policy.prune.confirmations import confirm, confirm_command, how_to_confirm, is_confirmed
 from copyhold.policy.prune.spec_groups import SpecGroups
@@ -134,7 +134,7 @@ def _with_verdict(
     marked = {decision.key: _marked(recorded[decision.key], verdict) for decision in removals}
     changed = [with_record(decision, marked[decision.key]) for decision in removals]
     if not verdict.allowed:
-        changed = list(held_back(changed, verdict.message))
+        changed = list(block_prunes(changed, verdict.message))
         marked = {decision.key: settle(decision, plan.owner) or marked[decision.key] for decision in changed}
     others = (decision for decision in plan.decisions if decision.key not in marked)
     return LimitedPlan(replace(plan, decisions=in_apply_order((*others, *changed))), verdict.message, marked)

@@ -11,7 +11,7 @@ from copyhold.apis.problems import Invalid
 from copyhold.apis.record import Record
 from copyhold.policy.kube.contents import grants_access, has_data
 from copyhold.policy.kube.timestamps import parse_time
-from copyhold.policy.render.placement import check_document
+from copyhold.policy.render.documents import check_document
 
 
 def has_ended(policy: Policy, now: datetime) -> bool:

@@ -1,4 +1,9 @@
-"""Rewrites the API server's RBAC denial of a ServiceAccount into a message with a remedy."""
+"""Rewrites the API server's RBAC denial of a ServiceAccount into a message with a remedy.
+
+The API server says `secrets is forbidden: User "system:serviceaccount:a:b" cannot list resource "secrets" ...`, even if that
+ServiceAccount does not exist. `denial_in` parses the text into a `Denial`. The caller finds out what is missing, and chooses
+the method that words the problem. `Parent.argument` is how `copyhold rbac` names the parent.
+"""
 
 import re
 from collections.abc import Sequence
@@ -93,6 +98,7 @@ def denial_in(problem: Problem) -> Denial | None:
 
     if (found := _DENIAL.fullmatch(problem.message)) is None:
         return None
+
     verbs = found["verb"] if found["verb"] in ("get", "list") else "get, create, patch and delete"
     binding = "a RoleBinding or ClusterRoleBinding" if found["namespaced"] else "a ClusterRoleBinding"
     cause = found["denied"].replace(' in API group ""', "") + (found["detail"] or "")
@@ -103,5 +109,7 @@ def denial_in(problem: Problem) -> Denial | None:
 
 def _missing_permissions(rules: str) -> str:
     """The first permissions of the rules that the API server lists in Go's syntax."""
-    missing = [f"{verb} {resource}" for resource, verbs in _RULE.findall(rules) for verb in verbs.replace('"', "").split()]
+    missing = []
+    for resource, verbs in _RULE.findall(rules):
+        missing += [f"{verb} {resource}" for verb in verbs.replace('"', "").split()]
     return f" ({cut(some(missing), _MAX_LISTED)})" if missing else ""

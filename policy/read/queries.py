@@ -1,4 +1,8 @@
-"""Reads from the text of a group's queries what they depend on, and finds the errors that the CRD cannot express."""
+"""Reads from the text of a group's queries what they depend on, and finds the errors that the CRD cannot express.
+
+A query can have templates in its name, its namespace and its selector, and a CEL expression in `where`. In a template, `item`
+is the item of `forEach`. In `where`, `item` is the object that is tested, and the item of `forEach` is called `each`.
+"""
 
 import re
 from collections.abc import Iterator
@@ -16,8 +20,9 @@ _PLAIN_TEXT = re.compile(r"(?:^|[}%]\})[\w./-]*|//")  # `//` would start a comme
 def templated_texts(query: Query) -> list[str]:
     """The strings of a query that have expressions."""
     texts = [query.name, query.namespace, query.copy_name]
-    for requirement in query.selector.requirements if query.selector else ():
-        texts += [requirement.key, *requirement.values]
+    if query.selector:
+        for requirement in query.selector.requirements:
+            texts += [requirement.key, *requirement.values]
     return [text for text in texts if "{{" in text or "{%" in text]
 
 
@@ -27,7 +32,10 @@ def query_variables(query: Query) -> frozenset[str]:
 
 
 def _template_variables(query: Query) -> set[str]:
-    return {name for text in templated_texts(query) for name in identifiers(_PLAIN_TEXT.sub(" ", text))}
+    variables: set[str] = set()
+    for text in templated_texts(query):
+        variables.update(identifiers(_PLAIN_TEXT.sub(" ", text)))
+    return variables
 
 
 def depends_on_item(query: Query) -> bool:
@@ -37,8 +45,11 @@ def depends_on_item(query: Query) -> bool:
 
 def query_problems(group: Group, path: str) -> list[Invalid]:
     """The errors in the queries of the group at this field path."""
-    errors = [f"{place}.{error}" for place, query in group.queries.items() for error in _query_errors(query)]
-    return [Invalid(Reason.INVALID, f"{path}.{error}") for error in (*errors, *_for_each_errors(group))]
+    errors: list[str] = []
+    for place, query in group.queries.items():
+        errors += [f"{place}.{error}" for error in _query_errors(query)]
+    errors += _for_each_errors(group)
+    return [Invalid(Reason.INVALID, f"{path}.{error}") for error in errors]
 
 
 def _query_errors(query: Query) -> Iterator[str]:
@@ -49,7 +60,8 @@ def _query_errors(query: Query) -> Iterator[str]:
     for old in names:
         if query.keys and old not in query.keys:
             yield f"renameKeys: {old} is not copied: add it to keys"
-    taken: dict[str, str] = {}
+
+    taken: dict[str, str] = {}  # the first key that gets each name
     for old in query.keys or names:
         new = names.get(old, old)
         if taken.setdefault(new, old) != old:
@@ -62,8 +74,10 @@ def _for_each_errors(group: Group) -> Iterator[str]:
     if not group.for_each.status and _STATUS.search(repr((group.targets, group.template, group.labels, group.annotations))):
         yield "forEach: the templates read item.status: set status: true in this query"
 
+    if "context" not in identifiers(group.for_each.where):
+        return
     known = {query.index: query for query in group.context}
-    for index in sorted(set(_CONTEXT.findall(group.for_each.where))) if "context" in identifiers(group.for_each.where) else ():
+    for index in sorted(set(_CONTEXT.findall(group.for_each.where))):
         if index not in known:
             yield f"forEach.where: context.{index} does not exist: add a query with that index to context.resources"
         elif depends_on_item(known[index]):

@@ -10,6 +10,8 @@ from copyhold.policy.cel import conditions as apply_condition
 from copyhold.policy.cel.operators import ABSENT_KEY
 
 COMMON = ("item", "namespace", "tenant")
+"""The variables of every `where`. `item` is the object that is tested."""
+
 _ALL = dict.fromkeys((*COMMON, "context", "each"), "dyn")
 
 
@@ -39,7 +41,10 @@ def selects(text: str, variables: Mapping[str, Any]) -> bool:
 
 
 def _with_maps(manifest: Mapping[str, Any] | None) -> Mapping[str, Any] | None:
-    """Removing the last annotation must opt out, and not cause a failure that keeps the targets."""
+    """The object with empty `labels` and `annotations` if it has none.
+
+    Removing the last annotation must opt out, and not cause a failure that keeps the targets.
+    """
     return manifest and {**manifest, "metadata": {"labels": {}, "annotations": {}} | manifest["metadata"]}
 
 

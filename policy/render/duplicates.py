@@ -1,4 +1,8 @@
-"""Merges the renderings that name the same target, or reports why they cannot be merged."""
+"""Merges the renderings that name the same target, or reports why they cannot be merged.
+
+For example, one group copies a Secret, and another renders a label for the same Secret. The target gets both. If the two state
+different values for one field, it is a DuplicateTarget error. A target that several units render gets the unit `SHARED`.
+"""
 
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
@@ -13,10 +17,11 @@ from copyhold.policy.ssa.payload import Desired, digest_of, has_value_at, merge
 
 
 def distinct(targets: Iterable[Desired]) -> tuple[dict[Key, Desired], dict[Key, Invalid]]:
-    """Merge renderings of the same target. If a field, the policy or the version differs, return an error naming both sources."""
+    """Merge the renderings of each target. Returns the merged targets, and an error for each one whose renderings differ."""
     renderings: dict[Key, list[Desired]] = {}
     for target in targets:
         renderings.setdefault(target.key, []).append(target)
+
     chosen: dict[Key, Desired] = {}
     clashes: dict[Key, Invalid] = {}
     for key, several in renderings.items():
@@ -51,6 +56,7 @@ def _merge_renderings(renderings: Sequence[Desired]) -> Desired:
             selected=merged.selected or other.selected,
             lineage=merged.lineage.joined(other.lineage),
         )
+
     if len({rendering.unit for rendering in renderings}) > 1:
         tenant = merged.tenant if len({rendering.tenant for rendering in renderings}) == 1 else ""
         merged = replace(merged, unit=SHARED, tenant=tenant)
@@ -62,8 +68,8 @@ def _without_indirect_copies(renderings: Sequence[Desired]) -> Sequence[Desired]
     """Drop the copies of copies whose original is copied there directly, under the same policy."""
     copies = [rendering for rendering in renderings if rendering.lineage.is_copy]
 
-    def is_detour(one: Desired) -> bool:
-        return any(one.policy == other.policy and one.lineage.is_detour_of(other.lineage) for other in copies)
+    def is_detour(copy: Desired) -> bool:
+        return any(copy.policy == other.policy and copy.lineage.is_detour_of(other.lineage) for other in copies)
 
     return [rendering for rendering in renderings if not is_detour(rendering)] or renderings
 
@@ -83,10 +89,15 @@ def _merge_manifests(first: Desired, second: Desired) -> tuple[Manifest, str]:
         return first.manifest, "their write options"
     if first.digest == second.digest:
         return first.manifest, ""
+
     merged, clash = merge(first.manifest, second.manifest)
     clash = clash or added_by_selection(first, second)
-    null_with_value = next((path for path in (*first.nulls, *second.nulls) if has_value_at(merged, path)), None)
-    return merged, clash or (".".join(null_with_value) if null_with_value else "")
+    if clash:
+        return merged, clash
+
+    # One rendering removes a field with a null, and the other sets it.
+    null_with_value = next((path for path in (*first.nulls, *second.nulls) if has_value_at(merged, path)), ())
+    return merged, ".".join(null_with_value)
 
 
 def _duplicate_message(first: Desired, second: Desired, clash: str) -> str:
@@ -99,7 +110,15 @@ def _duplicate_message(first: Desired, second: Desired, clash: str) -> str:
 
 
 def added_by_selection(first: Desired, second: Desired) -> str:
-    """The first path at which a selected rendering differs from a stated one with content, in the same parent. Otherwise ""."""
+    """The first path at which a selected rendering differs from a stated one with content, in the same parent. Otherwise "".
+
+    A rendering is *selected* if a selector or an item has chosen its name. It must not add to a target that the spec names.
+    """
+    if first.selected == second.selected:
+        return ""
     stated = second if first.selected else first
     has_content = bool(stated.manifest.keys() - {"apiVersion", "kind", "metadata"})
-    return next(differences(first.manifest, second.manifest), "")[1:] if has_content and first.selected != second.selected else ""
+    if not has_content:
+        return ""
+    path = next(differences(first.manifest, second.manifest), "")
+    return path[1:]  # without the leading dot

@@ -1,4 +1,8 @@
-"""Identifies the groups of a parent, and finds the group of a target that is no longer rendered."""
+"""Identifies the groups of a parent, and finds the group of a target that is no longer rendered.
+
+Each record has the ID of its group: the group's name, or else a digest of what the group renders. When a target is no longer
+rendered, that ID finds the present policy of its group, such as whether the removal waits for a wave.
+"""
 
 from dataclasses import asdict
 
@@ -24,10 +28,12 @@ def group_refs(intent: Intent) -> list[GroupRef]:
 
 
 def _is_named(group: Group, position: int) -> bool:
+    """Whether the author has named the group. The default name is its position."""
     return group.name not in ("", f"resources[{position}]")
 
 
 def _path(group: Group, position: int) -> str:
+    """The place of the group in messages."""
     if group.instance is None:
         return group.place or f"spec.resources[{position}]"
     template = group.instance.template
@@ -40,9 +46,11 @@ def _id(group: Group, position: int) -> str:
 
 def digest_input(value: Group | Query) -> dict[str, object]:
     """The fields for a stored digest. A new field must count only if it is set, so that the stored digests stay valid."""
-    return asdict(
-        value, dict_factory=lambda pairs: {name: stated for name, stated in pairs if stated or name not in _COUNTED_IF_SET}
-    )
+    return asdict(value, dict_factory=_without_unset_fields)
+
+
+def _without_unset_fields(fields: list[tuple[str, object]]) -> dict[str, object]:
+    return {name: value for name, value in fields if value or name not in _COUNTED_IF_SET}
 
 
 def content_digest(group: Group) -> str:
@@ -58,9 +66,10 @@ class CurrentGroups:
     """Matches records to the groups of the current spec. The policy in a record may be older than that spec."""
 
     def __init__(self, intent: Intent) -> None:
+        # Each value is a set, because several groups can have the same key. A `Pace` is the value of `policy.rollout`.
         self._paces_by_id: dict[str, set[Pace]] = {}
-        self._paces_by_copy: dict[tuple[str, str], set[Pace]] = {}
-        self._unawaited_by_id: dict[str, set[bool]] = {}
+        self._paces_by_copy: dict[tuple[str, str], set[Pace]] = {}  # by the kind and the name of a copy
+        self._unawaited_by_id: dict[str, set[bool]] = {}  # whether it has `restart` and no `wait`
 
         for position, group in enumerate(intent.groups):
             pace = group.policy.rollout

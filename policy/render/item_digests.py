@@ -1,4 +1,9 @@
-"""Computes the digests of an item of `forEach`, which the records of its targets keep."""
+"""Computes the digests of an item of `forEach`, which the records of its targets keep.
+
+In a rollout, an edit of the parent waits for its wave, but some changes of an item must not. `plan/for_each/item_edits.py`
+tells the two apart by comparing these digests. An edit of `forEach` can change the *form* in which an unchanged item is read,
+for example with its status. So there is a second comparison, which does not depend on the form.
+"""
 
 from collections.abc import Mapping
 from typing import NamedTuple
@@ -33,7 +38,7 @@ class ItemDigest(NamedTuple):
 
     @classmethod
     def parse(cls, text: str) -> ItemDigest:
-        """A missing part is empty."""
+        """Read the stored text. A missing part is empty."""
         return cls(*text.split("/", len(cls._fields) - 1))
 
     @property
@@ -45,8 +50,10 @@ class ItemDigest(NamedTuple):
         """Whether the item is known to have changed."""
         if self.form == earlier.form:
             return self.content != earlier.content
-        statuses = {self.status, earlier.status} - {""}
-        return self.kind == earlier.kind and (self.revision != earlier.revision or len(statuses) > 1)
+        if self.kind != earlier.kind:
+            return False
+        has_both_statuses = bool(self.status and earlier.status)
+        return self.revision != earlier.revision or (has_both_statuses and self.status != earlier.status)
 
 
 def selection_digest(group: Group, scope: Scope) -> str:
@@ -57,7 +64,7 @@ def selection_digest(group: Group, scope: Scope) -> str:
 
 
 def selection_digests(intent: Intent) -> set[str]:
-    """Those of all groups."""
+    """The `selection_digest` of each group that has one."""
     return {selection_digest(group, intent.scope) for group in intent.groups} - {""}
 
 
@@ -68,13 +75,15 @@ def item_digest(query: Query, manifest: Manifest, selection: str = "") -> str:
     form = digest_of([query.api_version, query.kind, query.status])[:4]
     kind = digest_of([split_api_version(query.api_version)[0], query.kind])[:4]
     status = digest_of(manifest.get("status"))[:8] if query.status else ""
-    return str(ItemDigest(form, digest_of(manifest), "", selection, kind, _revision(manifest), status))
+    return str(ItemDigest(form, digest_of(manifest), selection=selection, kind=kind, revision=_revision(manifest), status=status))
 
 
 def _revision(manifest: Manifest) -> str:
-    """The API versions of a kind have different fields, but the same generation."""
+    """A digest of an item that does not depend on the API version. The versions have different fields, but one generation."""
     metadata = manifest.get("metadata", {})
-    return digest_of(metadata if "generation" in metadata else manifest | {"apiVersion": None, "status": None})[:8]
+    if "generation" in metadata:
+        return digest_of(metadata)[:8]
+    return digest_of(manifest | {"apiVersion": None, "status": None})[:8]
 
 
 def recorded_digest(item: str, target: Key, payload: str, *, in_waves: bool) -> str:

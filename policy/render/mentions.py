@@ -1,4 +1,7 @@
-"""Determines whether a group may have a target, from its text and without rendering it."""
+"""Determines whether a group may have a target, from its text and without rendering it.
+
+For example, a group with only a ConfigMap named `db-{{ tenant }}` may have the ConfigMap `db-solar`, and cannot have a Secret.
+"""
 
 import re
 from enum import IntEnum
@@ -8,7 +11,7 @@ from copyhold.apis.meta import Key, text_at
 from copyhold.policy.tenancy import BY_NAMESPACE
 
 _EXPRESSIONS = re.compile(r"\{[{%#](?:.*[}%#]\}|.*)", re.DOTALL)  # from the first to the last, which may be unclosed
-_NAME = re.compile(r"""\bname["']?:[ \t]*["']?([\w.:-]*)(\{[{%])?""")
+_NAME = re.compile(r"""\bname["']?:[ \t]*["']?([\w.:-]*)(\{[{%])?""")  # the fixed start of a name, and `{{` if more follows
 
 
 class Mention(IntEnum):
@@ -21,14 +24,15 @@ class Mention(IntEnum):
 
 
 class Mentions:
-    """The kinds and names in a group."""
+    """The kinds and names in a group. Call it with the key of a target."""
 
     def __init__(self, group: Group) -> None:
         self._template = group.template
         self._names = set(_NAME.findall(group.template))
-        self._open = bool(group.template or group.instance)
-        self._exact: set[tuple[str, str, str]] = set()
-        self._patterns: set[tuple[str, str]] = set()
+        self._open = bool(group.template or group.instance)  # it may render anything
+        self._exact: set[tuple[str, str, str]] = set()  # kind, name and namespace: "" for any, and "/" for cluster-scoped
+        self._patterns: set[tuple[str, str]] = set()  # kind and name, of which one is empty or has an expression
+
         for manifest in (*group.targets, *group.rendered):
             name = text_at(manifest, "metadata", "name")
             namespace = text_at(manifest, "metadata", "namespace")
@@ -38,7 +42,8 @@ class Mentions:
 
     def _add(self, kind: str, name: str, namespace: str) -> None:
         self._open |= kind.endswith("List")
-        if kind and name and "{" not in kind + name:
+        is_literal = kind and name and "{" not in kind + name
+        if is_literal:
             self._exact.add((kind, name, "" if "{" in namespace else namespace))
             self._exact.add((kind, name, "/"))  # a cluster-scoped target ignores its namespace
         else:
@@ -46,7 +51,7 @@ class Mentions:
 
     def __call__(self, key: Key) -> Mention:
         """The clearest reference to this target."""
-        if not self._exact.isdisjoint({(key.kind, key.name, ""), (key.kind, key.name, key.namespace or "/")}):
+        if (key.kind, key.name, "") in self._exact or (key.kind, key.name, key.namespace or "/") in self._exact:
             return Mention.EXACT
         if any(_fits(kind, key.kind) and _fits(name, key.name) for kind, name in self._patterns):
             return Mention.PATTERN
@@ -55,7 +60,8 @@ class Mentions:
         return Mention.POSSIBLE if self._open else Mention.NONE
 
     def _template_names(self, name: str) -> bool:
-        return any(name.startswith(text) if more else name == text for text, more in self._names)
+        """Whether the template has this name, or its start followed by an expression."""
+        return any(name.startswith(text) if expression else name == text for text, expression in self._names)
 
 
 def _may_name_namespace(group: Group, namespace: str) -> bool:
@@ -78,8 +84,13 @@ def may_name_subject(group: Group, name: str) -> bool:
     """Whether a binding of the group may have a subject with this name."""
     if "subjects" in group.template or any(query.kind.endswith("Binding") for query in group.copies):
         return True
-    lists = [target["subjects"] for target in (*group.targets, *group.rendered) if target.get("subjects")]
-    return any(not isinstance(each, list) or any(_fits(text_at(one, "name"), name) for one in each) for each in lists)
+    for target in (*group.targets, *group.rendered):
+        subjects = target.get("subjects") or []
+        if not isinstance(subjects, list):  # an expression can give any subject
+            return True
+        if any(_fits(text_at(subject, "name"), name) for subject in subjects):
+            return True
+    return False
 
 
 def _fits(template: str, text: str) -> bool:

@@ -1,4 +1,7 @@
-"""Decides whether a permit may have targets now. Unless its gate is open, no targets are desired."""
+"""Decides whether a permit may have targets now. Unless its gate is open, no targets are desired.
+
+The `Gate` in a permit's intent has its phase and its end. It is unrelated to the gates of pruning.
+"""
 
 from datetime import datetime
 

@@ -1,4 +1,4 @@
-"""Validates a rendered document, assigns its namespace according to the scope, and turns it into a Desired."""
+"""Assigns a rendered document its namespace according to the scope, checks it against its policy, and makes it a Desired."""
 
 from collections.abc import Collection
 from dataclasses import replace
@@ -14,7 +14,7 @@ from copyhold.apis.values import value_class
 from copyhold.policy.kube.contents import CRD, has_values, is_access, is_stateless
 from copyhold.policy.render.item_digests import recorded_digest
 from copyhold.policy.ssa.fields import at, steps
-from copyhold.policy.ssa.large_contents import are_base64, payload_digest
+from copyhold.policy.ssa.large_contents import payload_digest
 from copyhold.policy.ssa.lineage import NO_LINEAGE, Lineage
 from copyhold.policy.ssa.masking import is_secret
 from copyhold.policy.ssa.payload import PLAIN, Desired, normalise, nulls
@@ -62,58 +62,7 @@ class Place:
     item_digest: str = ""
     in_waves: bool = False  # the parent has `spec.rollout`
     instance: bool = False  # the parent is an instance of a Template
-    selected: bool = False  # `Record.selected`
-
-
-def check_document(manifest: Manifest, source: str) -> Ref:
-    """Return the reference to a document. Raises Invalid if server-side apply cannot use the document."""
-    metadata = manifest.get("metadata")
-    for field in ("apiVersion", "kind"):
-        if not isinstance(manifest.get(field), str) or not manifest[field]:
-            raise Invalid(Reason.INVALID, f"{source}: {field} is missing or not a string: every target needs one")
-    what = f"{source}: {manifest['apiVersion']}/{manifest['kind']}"
-    if not isinstance(metadata, dict):
-        raise Invalid(Reason.INVALID, f"{what}: metadata is missing: set metadata.name")
-
-    _check_metadata(metadata, what)
-    _check_lists(metadata, what)
-    for field in ("data", "stringData") if manifest["kind"] == "Secret" else ():
-        if not isinstance(manifest.get(field) or {}, dict):
-            raise Invalid(Reason.INVALID, f"{what}: {field} is not a map")
-    _check_encoded(manifest, what)
-    if not metadata.get("name"):
-        raise Invalid(Reason.INVALID, f"{what}: metadata.name is missing")
-    return Ref.of(manifest)
-
-
-def _check_metadata(metadata: Manifest, what: str) -> None:
-    if metadata.get("generateName"):
-        raise Invalid(Reason.INVALID, f"{what}: metadata.generateName is not supported: set metadata.name")
-    for field in ("name", "namespace"):
-        if metadata.get(field) is not None and not isinstance(metadata[field], str):
-            raise Invalid(Reason.INVALID, f"{what}: metadata.{field} is not a string: quote it")
-    for field in ("labels", "annotations"):
-        if not isinstance(metadata.get(field) or {}, dict):
-            raise Invalid(Reason.INVALID, f"{what}: metadata.{field} is not a map")
-
-
-def _check_lists(metadata: Manifest, what: str) -> None:
-    """Check the metadata lists that Copyhold appends to."""
-    for field, item in (("ownerReferences", dict), ("finalizers", str)):
-        if (found := metadata.get(field)) and not (isinstance(found, list) and all(isinstance(entry, item) for entry in found)):
-            raise Invalid(Reason.INVALID, f"{what}: metadata.{field} is not a list of {'maps' if item is dict else 'strings'}")
-
-
-_ENCODED = {"Secret": ("data", "stringData"), "ConfigMap": ("binaryData", "data")}
-"""For each kind, the field with base64 values and the field with plain values."""
-
-
-def _check_encoded(manifest: Manifest, what: str) -> None:
-    """Reject invalid base64, for which the server would return a retryable 500. The message omits keys, which may be secret."""
-    field, plain = _ENCODED.get(manifest["kind"], ("", "")) if manifest["apiVersion"] == "v1" else ("", "")
-    values = manifest.get(field)
-    if isinstance(values, dict) and not are_base64(tuple(value for value in values.values() if isinstance(value, str))):
-        raise Invalid(Reason.INVALID, f"{what}: {field} has a value that is not base64: encode it, or move it to {plain}")
+    selected: bool = False  # a selector or an item has chosen the name of the document
 
 
 def place(
@@ -124,25 +73,16 @@ def place(
     `nullable` are the paths of the nulls that the kind's schema accepts as values.
     Raises Invalid, or Blocked(KindUnknown) while the kind's CRD is being deleted. Messages name the source, object and fix.
     """
+    # 1. Check the document against its kind, its scope and its policy.
     what = f"{where.source}: {ref.api_version}/{ref.kind} {ref.name}"
-    missing = NEEDED_VERBS - served.verbs
-    if missing == {"patch"}:  # while a CRD is being deleted, its objects can be read and deleted but not written
-        why = "the CustomResourceDefinition is being deleted: install it again afterwards, or remove the target"
-        raise Blocked(Reason.KIND_UNKNOWN, f"{what}: {why}")
-    if missing:
-        raise Invalid(Reason.INVALID, f"{what}: the kind does not support {', '.join(sorted(missing))}, so it cannot be managed")
-
+    _check_verbs(served, what)
     namespace = _namespace(ref, served, where, what)
     own_unit = (ref.group, ref.kind, ref.name) == ("", "Namespace", where.unit.namespace)
-    if own_unit and where.policy.creation is Creation.TAKE_OVER:
-        why = "creation: TakeOver would delete the namespace when it is no longer selected"
-        raise Invalid(Reason.INVALID, advised(f"{what}: {why}", "move this target to a group with creation: Merge"))
-    if where.policy.restart and not has_values(ref.key):
-        why = "policy.restart applies only to Secrets and ConfigMaps"
-        raise Invalid(Reason.INVALID, advised(f"{what}: {why}", "move this target to a group without it"))
+    _check_policy(ref, where.policy, what, own_unit=own_unit)
     _check_string_data(manifest, what)
     _check_merged(manifest, where.policy, what)
 
+    # 2. Normalise it. Empty placeholders for fields that a controller fills are dropped, or ignored if they are required.
     clean = without_placeholders(ref, normalise(manifest, () if where.write_options.retain else nullable))
     if placeholders := required_placeholders(ref, clean):
         where = replace(where, write_options=replace(where.write_options, ignore=(*where.write_options.ignore, *placeholders)))
@@ -150,10 +90,12 @@ def place(
     if namespace:
         clean["metadata"]["namespace"] = namespace
 
+    # 3. Compute the digest that shows a later change, and describe the target.
     null_paths = tuple(nulls(manifest)) if where.write_options.retain else ()
     digest = payload_digest(
         _digest_input(clean, where), where.policy.protect, where.account, *_extra_digest_inputs(where, null_paths)
     )
+    states_keep = _needs_keep_annotation(where) and is_stateless(ref.key)  # `release --delete` keeps the other kinds in any case
     return Desired(
         ref=Ref(intern(ref.group), intern(ref.version), intern(ref.kind), namespace, intern(ref.name)),  # records share them
         resource=served.plural,
@@ -177,9 +119,28 @@ def place(
         item_digest=where.item_digest and recorded_digest(where.item_digest, ref.key, digest, in_waves=where.in_waves),
         templated=where.instance and (ref.group, ref.kind) == CRD and not where.write_options.crd_file,
         selected=where.selected,
-        states_keep=_needs_keep_annotation(where)
-        and is_stateless(ref.key),  # `release --delete` keeps the other kinds in any case
+        states_keep=states_keep,
     )
+
+
+def _check_verbs(served: KindInfo, what: str) -> None:
+    """Reject a kind whose objects Copyhold cannot read, write and delete."""
+    missing = NEEDED_VERBS - served.verbs
+    if missing == {"patch"}:  # while a CRD is being deleted, its objects can be read and deleted but not written
+        why = "the CustomResourceDefinition is being deleted: install it again afterwards, or remove the target"
+        raise Blocked(Reason.KIND_UNKNOWN, f"{what}: {why}")
+    if missing:
+        raise Invalid(Reason.INVALID, f"{what}: the kind does not support {', '.join(sorted(missing))}, so it cannot be managed")
+
+
+def _check_policy(ref: Ref, policy: Policy, what: str, *, own_unit: bool) -> None:
+    """Reject a policy that does not fit the target. With `own_unit`, the target is the Namespace that it is rendered for."""
+    if own_unit and policy.creation is Creation.TAKE_OVER:
+        why = "creation: TakeOver would delete the namespace when it is no longer selected"
+        raise Invalid(Reason.INVALID, advised(f"{what}: {why}", "move this target to a group with creation: Merge"))
+    if policy.restart and not has_values(ref.key):
+        why = "policy.restart applies only to Secrets and ConfigMaps"
+        raise Invalid(Reason.INVALID, advised(f"{what}: {why}", "move this target to a group without it"))
 
 
 def _needs_keep_annotation(where: Place) -> bool:
@@ -197,14 +158,15 @@ def _digest_input(manifest: Manifest, where: Place) -> Manifest:
 def _extra_digest_inputs(where: Place, null_paths: tuple[tuple[str, ...], ...]) -> list[object]:
     """The inputs of the payload digest besides the manifest. The list is empty for most targets."""
     write_options = where.write_options
-    if not (
-        null_paths or where.until or where.policy.merge_lists or write_options.owner or write_options.ignore or write_options.salt
-    ):
-        return []
+    has_options = null_paths or where.policy.merge_lists or write_options.owner or write_options.ignore or write_options.salt
+    until: list[object] = [where.until] if where.until else []
+    if not has_options:
+        return until
+
     inputs = {"nulls": null_paths, "owner": write_options.owner, "ignore": write_options.ignore, "salt": write_options.salt}
     inputs["mergeLists"] = where.policy.merge_lists
     used = {name: value for name, value in inputs.items() if value}
-    return [*([where.until] if where.until else []), *([used] if used else [])]
+    return [*until, used]
 
 
 def _check_merged(manifest: Manifest, policy: Policy, what: str) -> None:
@@ -223,6 +185,7 @@ def _check_string_data(manifest: Manifest, what: str) -> None:
 
 
 def _namespace(ref: Ref, served: KindInfo, where: Place, what: str) -> str:
+    """The namespace of the target, or "" for a cluster-scoped one. Raises Invalid if the scope does not allow it."""
     if not served.namespaced:
         if where.namespaced_parent and not where.is_permit_or_instance:
             message = advised(
@@ -231,6 +194,8 @@ def _namespace(ref: Ref, served: KindInfo, where: Place, what: str) -> str:
             )
             raise Invalid(Reason.CLUSTER_SCOPED, message)
         return ""
+
+    # The unit is a namespace, so the target belongs there.
     if where.scope in BY_NAMESPACE:
         if ref.namespace and where.elsewhere:
             return ref.namespace
@@ -241,12 +206,14 @@ def _namespace(ref: Ref, served: KindInfo, where: Place, what: str) -> str:
             message = advised(f"{what}: {cause}", remedy)
             raise Invalid(Reason.FOREIGN_NAMESPACE, message)
         return where.unit.namespace
-    if not ref.namespace and where.item and (item_namespace := item_key(where.item).namespace):
+
+    # Otherwise, the document or its item must have a namespace.
+    if ref.namespace:
+        return ref.namespace
+    if where.item and (item_namespace := item_key(where.item).namespace):
         return item_namespace
-    if not ref.namespace:
-        why = "the owner is cluster-scoped" if where.library else f"scope {where.scope} has no default namespace"
-        raise Invalid(Reason.INVALID, advised(f"{what}: metadata.namespace is missing", f"set it, because {why}"))
-    return ref.namespace
+    why = "the owner is cluster-scoped" if where.library else f"scope {where.scope} has no default namespace"
+    raise Invalid(Reason.INVALID, advised(f"{what}: metadata.namespace is missing", f"set it, because {why}"))
 
 
 def _recorded_scope(ref: Ref, where: Place) -> str:

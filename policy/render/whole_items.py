@@ -1,4 +1,8 @@
-"""Applies an item of `forEach` as a whole: if it fails or loses a target to a rival, all its renderings are withheld."""
+"""Applies an item of `forEach` as a whole: if it fails or loses a target to a rival, all its renderings are withheld.
+
+For example, an item renders a Secret and a Deployment, and another item already has a Secret of that name (`rivals.py`). The
+first item then fails, so its Deployment is not applied either. A failed item keeps the targets that it has.
+"""
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence, Set
 from typing import NamedTuple
@@ -9,8 +13,9 @@ from copyhold.apis.problems import Invalid
 from copyhold.apis.record import Record
 from copyhold.policy.kube.contents import CRD, has_data
 from copyhold.policy.render.duplicates import distinct
-from copyhold.policy.render.items import has_failed_item, has_rendered, may_belong_to, without_rivals
+from copyhold.policy.render.items import has_failed_item, has_rendered, may_belong_to
 from copyhold.policy.render.producers.failed_items import FailedItems
+from copyhold.policy.render.rivals import without_rivals
 from copyhold.policy.ssa.payload import Desired
 
 Refusal = tuple[Desired, Invalid]
@@ -33,28 +38,38 @@ def whole_items(
     intent: Intent,
     faults: Iterable[tuple[str, Ref | None]] = (),
 ) -> Settlement:
-    """Settle the rivalries between items.
+    """Split the renderings into those that are applied, and those of the items that fail.
 
     `faults` has the part of each earlier failure, with the document if only its kind is unknown.
     A failed item keeps its targets and competes for no others, so each failure can change the result for further items.
     """
     contest = _Contest(targets, records, failed.copy(), intent)
-    contest.withhold(part for part, ref in faults if ref is None or not _renders_crd_of(contest.by_part.get(part, ()), ref))
-    contest.refuse([refusal for key in contest.by_key for refusal in _contradictions(contest.working((key,)), records.get(key))])
 
+    # 1. Withhold the items that have already failed, unless they only wait for a CRD that they render themselves.
+    contest.withhold(part for part, ref in faults if ref is None or not _renders_crd_of(contest.by_part.get(part, ()), ref))
+
+    # 2. Refuse the items that render one target in two different ways.
+    contradictions: list[Refusal] = []
+    for key in contest.by_key:
+        contradictions += _contradictions(contest.working((key,)), records.get(key))
+    contest.refuse(contradictions)
+
+    # 3. Refuse the items that lose a target to a rival, until none does.
     while True:
         working = contest.working(contest.by_key)
         accepted, refused = without_rivals(working, records, intent, contest.failed)
         if not refused:
-            return contest.settled(accepted, working)
+            return contest.finish(accepted, working)
+
         losers = contest.certain_refusals(refused) or refused
         while losers:  # a chain of failures must not take a round over all targets for each item
             concerned = contest.refuse(losers)
-            losers = contest.certain_refusals(without_rivals(contest.working(concerned), records, intent, contest.failed)[1])
+            _, refused = without_rivals(contest.working(concerned), records, intent, contest.failed)
+            losers = contest.certain_refusals(refused)
 
 
 class _Contest:
-    """The items that have failed so far."""
+    """The renderings of all items, and the items that have failed so far."""
 
     def __init__(self, targets: Sequence[Desired], records: Mapping[Key, Record], failed: FailedItems, intent: Intent) -> None:
         self.failed = failed
@@ -69,7 +84,7 @@ class _Contest:
         self._intent = intent
         self._withheld: dict[str, Sequence[Desired]] = {}  # by part
         self._refused: list[Refusal] = []
-        self._recorded: dict[str, list[Key]] = {}  # by item
+        self._recorded: dict[str, list[Key]] = {}  # the rendered targets, by the item in their record
         for key in self.by_key:
             if key in records:
                 self._recorded.setdefault(records[key].item, []).append(key)
@@ -89,7 +104,8 @@ class _Contest:
                 if self._may_have_rendered(target):
                     self.failed.add_copy(target.unit, target.item, target.key)
             concerned.update(target.key for target in renderings)
-            concerned.update(self._recorded.get(renderings[0].item, ()) if renderings else ())
+            if renderings:
+                concerned.update(self._recorded.get(renderings[0].item, ()))
         return sorted(concerned)
 
     def refuse(self, refusals: Sequence[Refusal]) -> list[Key]:
@@ -99,10 +115,11 @@ class _Contest:
 
     def certain_refusals(self, refusals: Sequence[Refusal]) -> list[Refusal]:
         """The refusals of targets that belong to another item or to the spec. No failure of a further item can change them."""
-        taken = {key for key in {target.key for target, _ in refusals} if self._is_taken(key)}
+        refused_keys = {target.key for target, _ in refusals}
+        taken = set(filter(self._is_taken, refused_keys))
         return [(target, problem) for target, problem in refusals if target.key in taken and not self._has_rendered(target)]
 
-    def settled(self, accepted: list[Desired], working: list[Desired]) -> Settlement:
+    def finish(self, accepted: list[Desired], working: list[Desired]) -> Settlement:
         """The result. Refused configuration is not pruned, and neither is data that a failed item may inherit."""
         withheld = [target for renderings in self._withheld.values() for target in renderings]
         self.failed.targets.update(target.key for target, _ in self._refused)
@@ -110,6 +127,7 @@ class _Contest:
         return Settlement(accepted, working, withheld, self._refused, self.failed)
 
     def _is_taken(self, key: Key) -> bool:
+        """Whether a target belongs to the spec, to an item that renders it again, or to a failed item."""
         if any(not target.item or self._has_rendered(target) for target in self.by_key[key]):
             return True
         return key in self._records and has_failed_item(self._records[key], self._intent, self.failed)
@@ -123,15 +141,20 @@ class _Contest:
 
 def _contradictions(renderings: Collection[Desired], record: Record | None) -> Iterator[Refusal]:
     """The renderings of one target in which an item contradicts itself. The unit that has the target keeps it."""
+    if len(renderings) < 2:
+        return
+
     by_item: dict[str, list[Desired]] = {}
-    for target in renderings if len(renderings) > 1 else ():
+    for target in renderings:
         if target.item:
             by_item.setdefault(target.item, []).append(target)
 
     for own in by_item.values():
-        for problem in distinct(own)[1].values():
-            keeping = [target for target in own if record is not None and target.part == record.part]
-            unaffected: Set[str] = set() if distinct(keeping)[1] else {target.unit for target in keeping}
+        _, clashes = distinct(own)
+        for problem in clashes.values():
+            recorded = [target for target in own if record is not None and target.part == record.part]
+            _, recorded_clashes = distinct(recorded)
+            unaffected: Set[str] = set() if recorded_clashes else {target.unit for target in recorded}
             yield from ((target, problem) for target in own if target.unit not in unaffected)
 
 

@@ -26,7 +26,8 @@ from copyhold.policy.ssa.dropped import data_fields
 from copyhold.policy.ssa.entries import entries_patch
 from copyhold.policy.ssa.ownership import controller_of, entry_of, extract, field_manager, pointer, without_owner
 from copyhold.policy.ssa.payload import Desired, is_mark
-from copyhold.policy.write.write_options import as_sole_owner, merge_maps, without, without_added_metadata
+from copyhold.policy.write.manifest_edits import merge_maps, without_added_metadata, without_paths
+from copyhold.policy.write.write_options import as_sole_owner
 
 
 def draft_apply(decision: Decision, desired: Desired, owner: Owner, found: Manifest) -> Draft:
@@ -55,7 +56,7 @@ def _retained(decision: Decision, applied: Manifest, manifest: Manifest) -> Mani
         return {}
     granting = ("subjects", "rules") if grants_access(decision.key) else ()
     dropped = (*((name,) for name in (*data_fields(manifest), *granting)), ("metadata", "annotations", HELM_RESOURCE_POLICY))
-    retained: Manifest = without(applied, dropped)
+    retained: Manifest = without_paths(applied, dropped)
     return retained
 
 
@@ -106,7 +107,7 @@ def retain_fields(owned: Any, manifest: Any, nulls: tuple[tuple[str, ...], ...])
 
     A null removes only owned fields. `data: null` therefore does not remove what `stringData` provides.
     """
-    return merge_maps(without(owned, nulls), manifest)
+    return merge_maps(without_paths(owned, nulls), manifest)
 
 
 def _removals(found: Manifest, holder: str, nulls: tuple[tuple[str, ...], ...]) -> list[Manifest]:

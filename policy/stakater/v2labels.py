@@ -15,7 +15,7 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.stakater.v2template import Mode, Sync
 from copyhold.policy.ssa.paths import parse
 from copyhold.policy.ssa.retention import Retention, retention_of
-from copyhold.policy.write.write_options import restore_identity
+from copyhold.policy.write.manifest_edits import restore_identity
 
 KEEP = (*INSTANCE_KEYS, OUTPUT_FINALIZER)
 """The labels, annotations and finalizer that `sync.ignoreFields` does not affect."""

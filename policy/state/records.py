@@ -19,7 +19,7 @@ from copyhold.policy.plan.ownership.precedence import locks, sharing_note
 from copyhold.policy.plan.ownership.provenance import deleted_parents, is_managed
 from copyhold.policy.plan.ownership.takeovers import takeover_note, was_taken
 from copyhold.policy.plan.peers import Proof
-from copyhold.policy.plan.remedies import field_taken, left_behind
+from copyhold.policy.plan.remedies import field_taken_remedy, left_behind_message
 from copyhold.policy.plan.subjects import recorded_people
 from copyhold.policy.ssa.ownership import Live
 from copyhold.policy.ssa.payload import Desired
@@ -386,9 +386,9 @@ def _may_be_due_to_clients(problem: Problem, item: Item, owner: Owner) -> bool:
 def _conflict_message(problem: Conflict, item: Item, desired: Desired, owner: Owner) -> str:
     held = "; ".join(f"{field} is owned by field manager {manager!r}" for field, manager in sorted(problem.fields.items()))
     if blocking := _blocking_deleted_parents(problem, item, owner):
-        return prefixed(f"{held}: ", left_behind(blocking, field_taken(desired, (), permit=False)))
+        return prefixed(f"{held}: ", left_behind_message(blocking, field_taken_remedy(desired, (), permit=False)))
     local = [hold.manager for hold in item.lower]
-    return advised(held, field_taken(desired, problem.fields.values(), permit=owner.temporary, local=local))
+    return advised(held, field_taken_remedy(desired, problem.fields.values(), permit=owner.temporary, local=local))
 
 
 def _blocking_deleted_parents(problem: Conflict, item: Item, owner: Owner) -> set[str]:

@@ -1,4 +1,8 @@
-"""Formats the failures of a parent: each cause once, with the targets or namespaces that it affects."""
+"""Formats the failures of a parent: each cause once, with the targets or namespaces that it affects.
+
+For example, 500 targets fail with `namespace a has no quota`, `namespace b has no quota`, and so on. Their *general form* has a
+placeholder for the name: `namespace <namespace> has no quota`. The status shows that form once, with some of the targets.
+"""
 
 from collections import Counter
 from collections.abc import Iterable, Sequence
@@ -19,7 +23,7 @@ _STORED_MESSAGE = 1024
 _COMMON = 10  # how many of the most frequent causes each message is compared with
 
 
-def located(place: str, message: str) -> str:
+def with_place(place: str, message: str) -> str:
     """Prefix a message with its field path in the spec."""
     return message if not place or place in message else f"{place}: {message}"
 
@@ -44,9 +48,9 @@ def _cause(record: Record) -> str:
 
 
 def by_cause[T](entries: Sequence[T], messages: Sequence[tuple[str, str]], noun: str) -> dict[str, list[T]]:
-    """The entries by the general form of their (message, name of the namespace or tenant)."""
+    """Group the entries by the general form of their messages. `messages` has (message, namespace or Tenant) for each entry."""
     causes: dict[str, list[T]] = {}
-    for entry, general in zip(entries, _causes(messages, noun), strict=True):
+    for entry, general in zip(entries, _general_forms(messages, noun), strict=True):
         causes.setdefault(general, []).append(entry)
     return causes
 
@@ -84,7 +88,10 @@ def render_failures(failures: Iterable[tuple[str, str, str]], noun: str) -> list
     entries: list[Manifest] = []
     for _, message, units in causes[:_STORED_CAUSES]:
         if units_left > 0:
-            entries.append({"message": cut(message, _STORED_MESSAGE)} | ({"units": units[:units_left]} if units else {}))
+            entry: Manifest = {"message": cut(message, _STORED_MESSAGE)}
+            if units:
+                entry["units"] = units[:units_left]
+            entries.append(entry)
         units_left -= len(units)
 
     if units_left < 0 or len(entries) < len(causes):
@@ -132,16 +139,19 @@ def _items(failures: Iterable[ItemFailure]) -> list[str]:
 def _units_by_cause(failures: Iterable[tuple[str, str, str]], noun: str) -> list[tuple[str, str, list[str]]]:
     """The group, the message and the units of each cause."""
     ordered = sorted(failures)
-    generals = _causes([(message, unit) for unit, _, message in ordered], noun)
-    causes: dict[tuple[str, str], dict[str, str]] = {}
+    generals = _general_forms([(message, unit) for unit, _, message in ordered], noun)
+    causes: dict[tuple[str, str], dict[str, str]] = {}  # by group and general form: the message of each unit
     for (unit, group, message), general in zip(ordered, generals, strict=True):
         causes.setdefault((group, general), {})[unit] = message
-    return [
-        (group, _common_message(general, found.values()), list(filter(None, found))) for (group, general), found in causes.items()
-    ]
+
+    result = []
+    for (group, general), by_unit in causes.items():
+        units = [unit for unit in by_unit if unit]  # scope None has the unit ""
+        result.append((group, _common_message(general, by_unit.values()), units))
+    return result
 
 
-def _causes(messages: Sequence[tuple[str, str]], noun: str) -> list[str]:
+def _general_forms(messages: Sequence[tuple[str, str]], noun: str) -> list[str]:
     """The general form of each (message, name).
 
     All messages may mention one fixed namespace, such as that of the ServiceAccount. The message about that namespace then gets
@@ -169,5 +179,6 @@ def _generalize(message: str, name: str, noun: str) -> str:
 
 
 def _common_message(general: str, messages: Iterable[str]) -> str:
+    """The message itself if all are equal, and otherwise their general form."""
     distinct = set(messages)
     return distinct.pop() if len(distinct) == 1 else general

@@ -5,15 +5,18 @@ from collections.abc import Sequence
 from copyhold.apis.problems import Blocked, Invalid, Problem, Stale, Unavailable
 from copyhold.policy.delays import exponential
 
+# For `backoff`: the longest delays, and the first one after Stale.
 FORBIDDEN_CAP = 30.0
 UNAVAILABLE_CAP = 60.0
 STALE_STEP = 0.1
 STALE_CAP = 6.4
 
+# For `repair_delay`: FIGHT_LIMIT repairs within FIGHT_WINDOW are normal, and FIGHT_CAP is the longest delay.
 FIGHT_WINDOW = 60.0
 FIGHT_LIMIT = 5
 FIGHT_CAP = 60.0
 
+# For `follow`: FOLLOW_BURST changes are not delayed, and then one passes every FOLLOW_EVERY seconds.
 FOLLOW_BURST = 20
 FOLLOW_EVERY = 1.0
 
@@ -55,6 +58,7 @@ def follow(mark: float, now: float) -> tuple[float, float]:
     Twenty consecutive changes are handled immediately, and further ones once a second. Without this limit, a parent that reads
     its own output, directly or through another parent, would reconcile in a hot loop.
     """
+    # Each change moves the mark ahead by one interval. It waits as long as the mark is more than a burst ahead of now.
     furthest = now + (FOLLOW_BURST + 1) * FOLLOW_EVERY
     ahead = min(max(mark, now) + FOLLOW_EVERY, furthest)
     return ahead, max(0.0, ahead - now - FOLLOW_BURST * FOLLOW_EVERY)

@@ -1,4 +1,9 @@
-"""Explains why the API server refuses a role or a binding. Its own messages do not name the role of a binding."""
+"""Explains why the API server refuses a role or a binding. Its own messages do not name the role of a binding.
+
+RBAC lets a ServiceAccount write a role or a binding only if it has all permissions of that role, or the verb `escalate` or
+`bind`. The remedy is the output of `copyhold rbac` only where that output would end the denial. Otherwise `Denial.argument`
+stays empty, and the message has `Denial.grant`, the remedy by hand.
+"""
 
 from dataclasses import replace
 
@@ -28,18 +33,22 @@ def _entries(value: object, *path: str) -> list[object]:
 
 
 def for_target(denial: Denial, decision: Decision, owner: Owner) -> Denial:
-    """The denial of a write. `copyhold rbac` prints no `bind` for an unlisted role, and no `bind` or `escalate` for a tenant."""
+    """The denial of a write, with the remedy that fits its target."""
     desired = decision.item.desired
-    if not denial.escalates and owner.temporary and desired is None:
-        return replace(denial, grant=_revoking_grant(decision))  # `copyhold rbac` needs the template, which may be deleted
     if not denial.escalates:
+        is_revocation = owner.temporary and desired is None
+        if is_revocation:  # `copyhold rbac` needs the permit's template, which may be deleted
+            return replace(denial, grant=_revoking_grant(decision))
         return replace(denial, argument=owner.argument)
     if desired is None:
         return denial
 
+    # `copyhold rbac` prints no `bind` or `escalate` for a tenant.
     argument = "" if owner.local else owner.argument
     if not is_binding(decision.key):
         return replace(denial, argument=argument)
+
+    # It prints `bind` only for the roles that the parent names literally or lists in its annotation.
     grant = f"{'ask an administrator to ' if owner.local else ''}grant it the verb bind on that role"
     if argument and owner.traits.has_groups and not owner.temporary:
         grant = f"to allow that role, add its name to the parent's annotation {BIND_ROLES}, and {rbac_remedy(argument, grant)}"
@@ -52,6 +61,7 @@ def for_target(denial: Denial, decision: Decision, owner: Owner) -> Denial:
 
 
 def _revoking_grant(decision: Decision) -> str:
+    """The remedy if a permit's ServiceAccount may not revoke a target."""
     key = decision.key
     verbs = "get, patch and delete" if decision.created else "get and patch"
     resource = f"{decision.source.resource}.{key.group}".rstrip(".")
@@ -65,13 +75,17 @@ def missing_role(problem: Problem, decision: Decision, owner: Owner) -> Blocked 
     A permit checks its roles before the review.
     """
     desired = decision.item.desired
-    if not isinstance(problem, Gone) or desired is None or not is_binding(decision.key) or owner.temporary:
+    if not isinstance(problem, Gone) or owner.temporary:
         return None
+    if desired is None or not is_binding(decision.key):
+        return None
+
     name = _role_name(desired)
     names_role = problem.what == "object" and problem.message.endswith(f'"{name}" not found')
     may_name_binding = name == decision.key.name and decision.verb is not Verb.CREATE
     if not names_role or may_name_binding:
         return None
+
     create = "create it" if text_at(desired.manifest, "roleRef", "kind") == "Role" else "an administrator must create it"
     return Blocked(Reason.SOURCE_MISSING, advised(f"{_role_title(desired)} does not exist", f"correct roleRef.name, or {create}"))
 

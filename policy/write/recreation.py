@@ -1,4 +1,8 @@
-"""Decides whether a target may be deleted and created again, for `policy.recreate` or for a new `roleRef`."""
+"""Decides whether a target may be deleted and created again, for `policy.recreate` or for a new `roleRef`.
+
+Some fields are immutable, such as the `type` of a Secret or the `roleRef` of a binding. The API server rejects an apply that
+changes one, so only a new object can have the new value. If the old object has data, a user must first confirm its deletion.
+"""
 
 from collections.abc import Iterable
 
@@ -35,10 +39,16 @@ def is_secret_copy(decision: Decision) -> bool:
 def changes_type(decision: Decision, owner: Owner, live: Manifest) -> bool:
     """Whether a Secret is recreated for another type. A plan needs no dry run to see that."""
     desired = decision.item.desired
-    if desired is None or not desired.policy.recreate or decision.key[:2] != ("", "Secret") or decision.metadata_only:
+    if desired is None or not desired.policy.recreate:
         return False
+    if decision.key[:2] != ("", "Secret") or decision.metadata_only:
+        return False
+
     is_changed = desired.manifest.get("type", live.get("type")) != live.get("type")
-    return is_changed and may_recreate(decision, owner) and not (replaces_data(decision) or desired.policy.confirm_deletion)
+    if not is_changed or not may_recreate(decision, owner):
+        return False
+    may_need_confirmation = replaces_data(decision) or desired.policy.confirm_deletion
+    return not may_need_confirmation
 
 
 def check_not_needed(decision: Decision, owner: Owner, binding: Manifest) -> None:
@@ -52,6 +62,7 @@ def check_not_needed(decision: Decision, owner: Owner, binding: Manifest) -> Non
 
 
 def _principal(subject: Manifest, namespace: str) -> tuple[str, str]:
+    """The kind and the name under which RBAC knows a subject. A ServiceAccount is a User."""
     if subject["kind"] == "ServiceAccount":
         return "User", Identity(text_at(subject, "namespace") or namespace, subject["name"]).user
     return subject["kind"], subject["name"]
@@ -71,10 +82,12 @@ def replaces_data(decision: Decision) -> bool:
 def check_confirmed(decision: Decision, owner: Owner, problem: Rejected, live: Manifest | None) -> None:
     """Raise Invalid (RecreateBlocked) if recreating the target needs a confirmation, and no user has given it."""
     record = decision.item.record
-    if record and record.change and record.change.confirmed == Reason.RECREATE_BLOCKED:
+    is_confirmed = record and record.change and record.change.confirmed == Reason.RECREATE_BLOCKED
+    if is_confirmed:
         return
 
     requested = any(source and source.policy.confirm_deletion for source in (decision.item.desired, record))
+    # Data needs a confirmation, unless it is disposable. Some kinds of parents also exempt a StatefulSet whose claims stay.
     exempt = _is_disposable(decision) or (not owner.traits.is_resource and live is not None and keeps_claims(live))
     if requested or (replaces_data(decision) and not exempt):
         fields = some(sorted(problem.fields))
@@ -82,7 +95,10 @@ def check_confirmed(decision: Decision, owner: Owner, problem: Rejected, live: M
 
 
 def _is_disposable(decision: Decision) -> bool:
-    """The edit that changes an immutable field cannot also declare the old object disposable."""
+    """Whether both the manifest and the record declare the object disposable, and it is no orphan.
+
+    The edit that changes an immutable field therefore cannot also declare the old object disposable.
+    """
     item = decision.item
     was_kept = item.live is not None and item.live.orphaned
     return not was_kept and all(source and source.policy.disposable for source in (item.desired, item.record))

@@ -1,4 +1,8 @@
-"""Decides what to do when the API server rejects an apply that would be valid for a new object."""
+"""Decides what to do when the API server rejects an apply that would be valid for a new object.
+
+There are two causes. *Leftovers* are live values that the manifest does not have, and that contradict its new ones. The parent
+takes them over, so that its next apply removes them. An *immutable* field needs a new object, or else the user gets a remedy.
+"""
 
 from collections.abc import Collection
 from typing import Any
@@ -54,12 +58,14 @@ def take_leftovers_patch(decision: Decision, owner: Owner, found: Manifest, fiel
     entries = entries_of(found)
     owned = entry_of(found, owner.manager) or {}
     for field in sorted(fields):
+        # 1. Find the field's path in managedFields. After a takeover, use the whole part that is no longer rendered.
         path = _keys(found, owned, steps(field))
         dropped = _dropped_part(path, owned, desired.manifest) if was_taken(decision.item) else []
         path = dropped or path
         if not path or at(found, steps(field)) is None:
             return []
 
+        # 2. Take it from its other owners, if that is allowed, and add it to the parent's entry.
         owning = (entry for entry in entries if below(entry, path) is not None)
         others = {entry.get("manager") for entry in owning if not is_own(entry, owner.manager)}
         if others:
@@ -110,16 +116,21 @@ def with_remedy(decision: Decision, owner: Owner, problem: Rejected) -> Rejected
 
 
 def _remedy(decision: Decision, owner: Owner, problem: Rejected) -> str:
+    """What the user can do about an immutable field of a target that Copyhold has not recreated."""
     loss = ", which loses any data in it" if replaces_data(decision) else ""
     if may_recreate(decision, owner) and changes_role(decision, owner, problem):
         return "the binding is kept since the upgrade, and the next edit of spec replaces it"
     if may_recreate(decision, owner):
-        keep = f"{REVERT}, because policy.recreate: true would lose any data in the object"
-        return keep if loss else "set policy.recreate: true to delete and create it"
+        if loss:
+            return f"{REVERT}, because policy.recreate: true would lose any data in the object"
+        return "set policy.recreate: true to delete and create it"
 
+    # The object cannot be recreated.
     desired = decision.item.desired
-    if not (owner.recreates and desired and desired.policy.recreate):
-        return RENAME if decision.created and not loss and not is_orphaning(decision) else REVERT
+    asks_to_recreate = owner.recreates and desired and desired.policy.recreate
+    if not asks_to_recreate:
+        may_be_renamed = decision.created and not loss and not is_orphaning(decision)
+        return RENAME if may_be_renamed else REVERT
     if decision.created and is_orphaning(decision):
         return f"first apply deletion: Remove without this change, so that policy.recreate may delete the object{loss}"
     return f"{REVERT}, because policy.recreate applies only to an object that this parent created and manages alone"

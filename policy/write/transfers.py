@@ -1,4 +1,11 @@
-"""Decides from whom a write inherits fields: another parent, or another client."""
+"""Decides from whom a write inherits fields: another parent, or another client.
+
+Server-side apply removes only the fields that the applier has owned, and a change of another owner's field is a conflict. So
+before its apply, a parent *inherits* fields: a patch of managedFields moves them to its entry. Each `Transfer` is one such
+move.
+That happens in a takeover from a client such as Helm, when another parent transfers the target, and when the parent overrides
+local parents or *co-owners*: clients that also own one of its protected fields.
+"""
 
 from collections.abc import Iterator
 from dataclasses import replace
@@ -9,8 +16,8 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
 from copyhold.policy.plan.decision import Decision, Item, Owner, Verb
 from copyhold.policy.plan.hooks import hooks_of
-from copyhold.policy.plan.ownership.precedence import locks, overridden
-from copyhold.policy.plan.ownership.takeovers import takeover_note, unfinished, unfinished_roles
+from copyhold.policy.plan.ownership.precedence import locks, managers_to_overwrite
+from copyhold.policy.plan.ownership.takeovers import takeover_note, unfinished_roles, unfinished_writers
 from copyhold.policy.ssa.entries import entries_of, own_entry
 from copyhold.policy.ssa.field_sets import Fields, fields_of
 from copyhold.policy.ssa.hand_over import from_parents
@@ -58,10 +65,12 @@ def with_exclusive_fields(record: Record, decision: Decision, owner: Owner, appl
 def _completes_takeover(decision: Decision, owner: Owner) -> bool:
     """Whether this is the first edit of a target whose takeover is unfinished. A repair or a restore is no edit."""
     item = decision.item
-    if item.live is None or item.record is None or item.desired is None or not item.live.writers:
+    if item.live is None or not item.live.writers:
+        return False
+    if item.record is None or item.desired is None:
         return False
     is_edit = not decision.metadata_only and item.record.payload not in ("", item.desired.digest)
-    return is_edit and decision.created and owner.traits.has_groups and bool(unfinished(item, item.live))
+    return is_edit and decision.created and owner.traits.has_groups and bool(unfinished_writers(item, item.live))
 
 
 def _repeats_takeover(decision: Decision) -> bool:
@@ -88,6 +97,7 @@ def after_transfer(
         after = inherited(after, next_owner, transfer)
         previous |= transfer.previous
 
+    # A takeover by the platform also removes the local parents from the object.
     item = decision.item
     if item.desired is None or not item.lower or decision.reason != Reason.TAKE_OVER:
         return after, previous
@@ -96,20 +106,22 @@ def after_transfer(
 
 
 def _transfers(decision: Decision, owner: Owner, found: Manifest, unowned: Fields) -> Iterator[Transfer]:
+    """The transfers for one write, in the order in which they are made."""
     item = decision.item
     assert item.desired is not None  # noqa: S101 - only desired targets are applied
     take_over = TakeOver(found, item.desired, owner.manager)
-    if decision.reason == Reason.TAKE_OVER:
-        yield (
-            take_over.from_own_orphan(unowned)
-            if item.is_own_orphan
-            else take_over.from_previous_writer(unowned, author=_local_author(item))
-        )
+
+    # From the clients that wrote the object before Copyhold.
+    if decision.reason == Reason.TAKE_OVER and item.is_own_orphan:
+        yield take_over.from_own_orphan(unowned)
+    elif decision.reason == Reason.TAKE_OVER:
+        yield take_over.from_previous_writer(unowned, author=_local_author(item))
     elif item.live is not None and _completes_takeover(decision, owner):
         yield take_over.from_unfinished_takeover(unfinished_roles(item.record, item.live.taken_from))
     elif _repeats_takeover(decision):
         yield take_over.from_repeated_apply()
 
+    # From other parents, other controllers and co-owners.
     if item.transfer_from:
         yield from_parents(found, item.desired, item.transfer_from)
     yield from hooks_of(owner).transfers(decision, owner, found)
@@ -118,14 +130,15 @@ def _transfers(decision: Decision, owner: Owner, found: Manifest, unowned: Field
 
 
 def _overriding_transfers(decision: Decision, desired: Desired, owner: Owner, found: Manifest) -> Iterator[Transfer]:
+    """The transfers from local parents, and from the co-owners of protected fields."""
     item = decision.item
-    if local := overridden(item, owner):
+    if local := managers_to_overwrite(item, owner):
         yield over_local_parents(found, desired, owner.manager, local, created=decision.created)
     if mine := _co_owned_holding(decision, owner):
         parents = [hold.manager for hold in (*item.managed_by, *item.higher, *item.lower)]
         if decision.created:
             yield over_co_owners(found, desired, owner.manager, parents, locked=locks(mine, item.key))
-        else:
+        else:  # in an adopted object, only the fields that were once the parent's alone
             yield over_co_owners(found, desired, owner.manager, parents, locked=False, only=item.exclusive)
 
 

@@ -107,7 +107,7 @@ async def _warn_of_outage(planner: Planner) -> None:
 def lines(found: Explanation) -> Iterator[str]:
     """Format an explanation as lines of text."""
     from copyhold.manager.cli.explain.removal_lines import removal_rows
-    from copyhold.policy.wording.causes import located
+    from copyhold.policy.wording.causes import with_place
 
     yield str(found.key) if found.there else f"{found.key} (does not exist)"
     if found.field and found.there:
@@ -131,7 +131,7 @@ def lines(found: Explanation) -> Iterator[str]:
     if found.only_namespace:
         yield _row("left out", f"all parents outside namespace {found.key.namespace}, because you may not list them")
     else:
-        yield from (_row("left out", located(omission.kind, omission.message)) for omission in found.omissions)
+        yield from (_row("left out", with_place(omission.kind, omission.message)) for omission in found.omissions)
 
 
 def _claim_lines(claim: ParentClaim, field: bool) -> Iterator[str]:

@@ -33,8 +33,8 @@ from copyhold.manager.reconcile.read.sources import Reads, Source
 from copyhold.manager.reconcile.state.parent_state import pruned_of
 from copyhold.policy.kube.contents import has_data, is_binding
 from copyhold.policy.plan.ownership.takeovers import describe_notes
-from copyhold.policy.render.hints import source_hints
 from copyhold.policy.render.producers.departure import departures
+from copyhold.policy.render.source_hints import source_hints
 from copyhold.policy.rollout.progress import Phase, Progress
 from copyhold.policy.rollout.workloads import planned_interval_warnings
 from copyhold.policy.stakater.frozen import left_by_template_operator

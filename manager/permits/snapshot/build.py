@@ -43,9 +43,9 @@ from copyhold.policy.permits.status.fields import time_limit
 from copyhold.policy.permits.status.snapshot import Snapshot
 from copyhold.policy.permits.templates.durations import data_refusal, rendered_data
 from copyhold.policy.read.denials import see_rbac
-from copyhold.policy.render.placement import check_document
+from copyhold.policy.render.documents import check_document
 from copyhold.policy.ssa.masking import mask_targets
-from copyhold.policy.wording.causes import located
+from copyhold.policy.wording.causes import with_place
 
 _SPECIFIC_REASONS = frozenset({Reason.SECRET_IN_PLAIN_TARGET, Reason.SNAPSHOT_TOO_LARGE})
 """Reasons that the Ready condition reports unchanged, instead of the reason of the failed step."""
@@ -234,7 +234,7 @@ def _documents(reading: GroupContext, answer: list[Document] | Problem) -> list[
     if isinstance(answer, Unavailable):
         raise answer
     if isinstance(answer, Problem):
-        raise Invalid(answer.reason, located(reading.title, str(answer))) from answer
+        raise Invalid(answer.reason, with_place(reading.title, str(answer))) from answer
     for document in answer:
         check_document(document.manifest, f"{reading.title}.{document.source}")
     return answer

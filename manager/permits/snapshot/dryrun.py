@@ -44,7 +44,7 @@ from copyhold.policy.permits.permissions.roles import BINDINGS, Binding
 from copyhold.policy.permits.request.extension import changed_target_message
 from copyhold.policy.plan.decision import Decision, Owner, Verb
 from copyhold.policy.plan.ownership.precedence import unforceable_conflicts
-from copyhold.policy.plan.remedies import field_taken
+from copyhold.policy.plan.remedies import field_taken_remedy
 
 MAX_CONCURRENT_DRY_RUNS = 16
 """The maximum number of concurrent dry runs."""
@@ -231,7 +231,7 @@ def foreseen(decision: Decision, preview: Preview) -> Manifest:
         return row(desired.ref, "Forbidden", message=str(problem))
     if taken and (not desired.policy.force or unforceable_conflicts(decision, preview.taken)):
         held = "; ".join(f"{path} is owned by field manager {manager}" for path, manager in sorted(preview.taken.items()))
-        remedy = field_taken(desired, preview.taken.values(), permit=False)  # the permit's failure message adds the rest
+        remedy = field_taken_remedy(desired, preview.taken.values(), permit=False)  # the permit's failure message adds the rest
         return row(desired.ref, "Conflict", taken=taken, message=f"{held}: {remedy}")
     message = str(problem) if problem is not None else _objection(decision)
     return row(desired.ref, _VERBS[decision.verb], paths=paths, taken=taken, message=message)

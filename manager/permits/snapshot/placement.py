@@ -19,8 +19,9 @@ from copyhold.manager.render.documents import LAST_APPLIED, Document, Path
 from copyhold.policy.account import Accounts
 from copyhold.policy.accounts_namespace import check_outside
 from copyhold.policy.permits.templates.refused_kinds import is_copyhold_group, why_refused
+from copyhold.policy.render.documents import check_document
 from copyhold.policy.render.duplicates import distinct
-from copyhold.policy.render.placement import KindInfo, Place, check_document, place
+from copyhold.policy.render.placement import KindInfo, Place, place
 from copyhold.policy.ssa.masking import is_secret
 from copyhold.policy.ssa.payload import Desired
 from copyhold.policy.tenancy import Unit

@@ -25,7 +25,7 @@ from copyhold.policy.plan.decision import Item
 from copyhold.policy.plan.exception_hooks import with_overrides
 from copyhold.policy.plan.hooks import hooks_of_kind
 from copyhold.policy.plan.ownership.precedence import possibly_joinable
-from copyhold.policy.plan.ownership.ranking import ranked
+from copyhold.policy.plan.ownership.ranking import with_ranked_peers
 from copyhold.policy.plan.ownership.relocking import must_be_unedited, with_edits
 from copyhold.policy.plan.ownership.unchanged_orphans import may_be_returning, orphans_of, with_return
 from copyhold.policy.plan.peers import Peer, Proof
@@ -228,7 +228,7 @@ async def _desired_item(
     peers = tuple(map(Peer, live_reader.other_parents(live, parent.manager)))
     is_terminating = live_reader.namespace_is_terminating(target.key)
     item = Item(target.key, target, live, record, condition, peers=peers, namespace_terminating=is_terminating)
-    item = ranked(item, parent, live_reader.actor.identity, plan_ctx.parent_of, plan_ctx.tenancy)
+    item = with_ranked_peers(item, parent, live_reader.actor.identity, plan_ctx.parent_of, plan_ctx.tenancy)
     item = with_overrides(item, parent, plan_ctx.parent_of, request.now)
     item = await read_hooks_of(parent).with_succession(plan_ctx, parent, item, request.now)
     item = await with_eviction(plan_ctx, parent, item)
@@ -284,6 +284,6 @@ async def _unrendered_item(
     is_terminating = live_reader.namespace_is_terminating(record.key)
     condition = read_problem or True  # `Item.condition` also carries the problem of a read
     item = Item(record.key, None, live, record, condition, known=is_unwanted, peers=peers, namespace_terminating=is_terminating)
-    item = ranked(item, parent, live_reader.actor.identity, plan_ctx.parent_of, plan_ctx.tenancy)
+    item = with_ranked_peers(item, parent, live_reader.actor.identity, plan_ctx.parent_of, plan_ctx.tenancy)
     item = with_overrides(item, parent, plan_ctx.parent_of, request.now)
     return await with_eviction(plan_ctx, parent, item)

@@ -30,18 +30,18 @@ from copyhold.policy.cel.conditions import uses_now
 from copyhold.policy.plan.changes import number_plan
 from copyhold.policy.plan.decision import Owner
 from copyhold.policy.plan.for_each.item_edits import with_item_edits
-from copyhold.policy.plan.merge_guards import guarded
+from copyhold.policy.plan.merge_guards import with_merge_guards
 from copyhold.policy.plan.old_scope import skipped_named_namespaces
 from copyhold.policy.plan.order import Plan
 from copyhold.policy.plan.postponing.cordoned_namespaces import cordon
 from copyhold.policy.plan.postponing.restore import is_restored
 from copyhold.policy.record_index import RecordIndex, indexed
 from copyhold.policy.render.groups import CurrentGroups
-from copyhold.policy.render.hints import scope_hints
 from copyhold.policy.render.item_digests import ItemDigests, selection_digests
 from copyhold.policy.render.permit_gate import Open, gate
 from copyhold.policy.render.producers.departure import departures
 from copyhold.policy.render.producers.kept_by_failures import may_be_kept_elsewhere
+from copyhold.policy.render.scope_hints import scope_hints
 from copyhold.policy.tenancy import Selection, Tenancy, Unit, select
 
 CONDITION_PERIOD = 60.0
@@ -97,7 +97,7 @@ async def plan_units(
     items = await observe_targets(plan_ctx, inputs, rendering, records, replace(request, frozen=frozen, fresh=fresh))
     items = await without_detours(items, inputs)
     items = await Peers(plan_ctx, parent, request.now).compare(items)
-    items = [guarded(item, intent, owner.manager) async for item in paced(items)]
+    items = [with_merge_guards(item, intent, owner.manager) async for item in paced(items)]
 
     # 4. Decide. The bindings of failed items get decisions too, which only serve to find their withdrawn access.
     plan, wait = await decide_all(plan_ctx, parent, owner, items, request.now)

@@ -16,7 +16,8 @@ from copyhold.manager.reconcile.read.sources import Source, SourceReader
 from copyhold.policy.plan.decision import Decision
 from copyhold.policy.plan.order import Plan
 from copyhold.policy.prune.budget import within_budget
-from copyhold.policy.render.hints import Finding, ScopeHints
+from copyhold.policy.render.scope_hints import ScopeHints
+from copyhold.policy.render.source_hints import Finding
 from copyhold.policy.tenancy import Selection, Tenancy, Unit
 
 

@@ -30,7 +30,7 @@ from copyhold.policy.plan.subjects import (
     EDITOR,
     Person,
     Subjects,
-    granted,
+    granted_people,
     patch_without_people,
     recorded_without,
     removable_by_controller,
@@ -138,7 +138,7 @@ async def _remove_from_binding(
     if found is None or record is None or found["metadata"]["uid"] != record.uid:
         return
 
-    if subjects_of(found, decision, owner).owned_by_client and granted(record, people) != people:
+    if subjects_of(found, decision, owner).owned_by_client and granted_people(record, people) != people:
         raise Stale(f"{key} changed after it was read")
 
     # Record a digest that matches no manifest. The manifest is then applied again if the user reverts the change,

@@ -33,7 +33,7 @@ from copyhold.manager.render.pool import Renderer
 from copyhold.policy.plan.feedback import Screened, cycle_finding, distinction, reads_own_output, screen
 from copyhold.policy.read.denials import rbac_argument
 from copyhold.policy.record_index import RecordIndex
-from copyhold.policy.render.hints import Finding, query_finding
+from copyhold.policy.render.source_hints import Finding, query_finding
 from copyhold.policy.ssa.lineage import query_id
 from copyhold.policy.ssa.payload import SourceUse
 from copyhold.policy.tenancy import Tenancy, Unit, check_reference

@@ -32,9 +32,9 @@ from copyhold.policy.plan.feedback import independent_targets
 from copyhold.policy.plan.ownership.selected_names import is_selected
 from copyhold.policy.render.duplicates import distinct
 from copyhold.policy.render.groups import group_refs
-from copyhold.policy.render.hints import template_finding, warning_finding
-from copyhold.policy.render.items import data_left_behind
 from copyhold.policy.render.placement import Place
+from copyhold.policy.render.rivals import data_left_behind
+from copyhold.policy.render.source_hints import template_finding, warning_finding
 from copyhold.policy.render.whole_items import whole_items
 from copyhold.policy.ssa.lineage import NO_LINEAGE, Lineage
 from copyhold.policy.ssa.payload import Desired

@@ -26,8 +26,8 @@ from copyhold.policy.cel.conditions import identifiers
 from copyhold.policy.copies import is_helm_release
 from copyhold.policy.plan.feedback import Screened, cycle_finding, is_ancestor
 from copyhold.policy.read.queries import depends_on_item, templated_texts
-from copyhold.policy.render.hints import Finding, copy_finding, helm_finding, keys_finding, renames_finding, where_finding
 from copyhold.policy.render.item_digests import item_digest, selection_digest
+from copyhold.policy.render.source_hints import Finding, copy_finding, helm_finding, keys_finding, renames_finding, where_finding
 from copyhold.policy.ssa.lineage import NO_LINEAGE, Lineage, queries_among
 from copyhold.policy.tenancy import Tenancy, TenantSource, Unit
 

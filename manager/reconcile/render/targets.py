@@ -16,8 +16,9 @@ from copyhold.manager.reconcile.render.rendering import Rendering
 from copyhold.manager.render.documents import Document
 from copyhold.policy.accounts_namespace import check_outside
 from copyhold.policy.prune.budget import is_blocked
-from copyhold.policy.render.items import check_namespace
-from copyhold.policy.render.placement import KindInfo, Place, check_document, place
+from copyhold.policy.render.documents import check_document
+from copyhold.policy.render.item_namespaces import check_namespace
+from copyhold.policy.render.placement import KindInfo, Place, place
 from copyhold.policy.ssa.payload import Desired
 
 

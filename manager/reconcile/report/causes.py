@@ -10,7 +10,7 @@ from copyhold.manager.reconcile.report.status_input import StatusInput
 from copyhold.policy.health.rules import is_awaited
 from copyhold.policy.record_index import RecordIndex, indexed
 from copyhold.policy.rollout.progress import Progress
-from copyhold.policy.wording.causes import ItemFailure, item_causes, located, target_causes, unit_causes
+from copyhold.policy.wording.causes import ItemFailure, item_causes, target_causes, unit_causes, with_place
 from copyhold.policy.wording.lists import counted
 
 MAX_LISTED_FAILURES = 3
@@ -83,7 +83,7 @@ def unit_failures(status_input: StatusInput) -> list[tuple[str, str, str]]:
 def item_failures(status_input: StatusInput) -> list[ItemFailure]:
     """The render problems of single items."""
     failed = (found for found in status_input.problems if found.item)
-    return [ItemFailure(found.item, found.unit, located(found.source, str(found.problem))) for found in failed]
+    return [ItemFailure(found.item, found.unit, with_place(found.source, str(found.problem))) for found in failed]
 
 
 def failure_messages(status_input: StatusInput) -> list[str]:
@@ -118,7 +118,7 @@ def failed_records(status_input: StatusInput) -> tuple[list[Record], list[Record
 
 def message_with_source(unit_problem: UnitProblem) -> str:
     """The message of a render problem, after the item and the source that have caused it."""
-    return located(unit_problem.item, located(unit_problem.source, str(unit_problem.problem)))
+    return with_place(unit_problem.item, with_place(unit_problem.source, str(unit_problem.problem)))
 
 
 def failed_to(verb: str, records: Sequence[Record]) -> str:

@@ -11,15 +11,9 @@ from copyhold.manager.reconcile.report.causes import listing, message_with_sourc
 from copyhold.manager.reconcile.report.ready import is_waiting, ready_condition
 from copyhold.manager.reconcile.report.status_input import StatusInput
 from copyhold.policy.kube.conditions import condition as build_condition
-from copyhold.policy.plan.dependencies import (
-    has_only_earlier_failures,
-    is_applied,
-    only_items_fail,
-    satisfies_applied_dependents,
-    satisfies_dependents,
-    works_elsewhere,
-)
+from copyhold.policy.plan.dependencies import is_applied, satisfies_applied_dependents, satisfies_dependents
 from copyhold.policy.plan.ownership.takeovers import describe_notes
+from copyhold.policy.plan.partial_failures import has_only_earlier_failures, only_items_fail, works_elsewhere
 from copyhold.policy.prune.confirmations import delays, unmatched_confirmation
 from copyhold.policy.record_index import indexed
 from copyhold.policy.rollout.messages import missing_targets

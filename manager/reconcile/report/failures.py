@@ -37,7 +37,7 @@ from copyhold.policy.report.failure_parts import (
 from copyhold.policy.rollout.messages import halt_parts, position
 from copyhold.policy.rollout.progress import Phase, Progress
 from copyhold.policy.rollout.workloads import pod_remedy
-from copyhold.policy.wording.causes import located
+from copyhold.policy.wording.causes import with_place
 from copyhold.policy.wording.lists import counted, some
 
 _CONFIRMATIONS = (
@@ -127,5 +127,5 @@ def _causes(facts: StatusInput, known_remedies: Collection[str]) -> Iterator[Fai
 
 
 def _rendering_failure(found: UnitProblem) -> RenderingFailure:
-    message = located(found.source, str(found.problem))
+    message = with_place(found.source, str(found.problem))
     return RenderingFailure(found.item or found.unit, found.unit, found.problem.reason, message, found.problem.remedy)

@@ -12,7 +12,7 @@ from copyhold.apis.record import Record
 from copyhold.apis.values import value_class
 from copyhold.manager.reconcile.read.plan_context import UnitProblem
 from copyhold.manager.reconcile.read.rendered_instance import RenderedInstance
-from copyhold.policy.plan.dependencies import Tolerated
+from copyhold.policy.plan.partial_failures import Tolerated
 from copyhold.policy.prune.budget import Pruned
 from copyhold.policy.report.drift import Drift
 from copyhold.policy.rollout.progress import Phase, Progress

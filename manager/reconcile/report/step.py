@@ -22,7 +22,7 @@ from copyhold.policy.plan.old_scope import skipped_named_namespaces, skipped_sel
 from copyhold.policy.prune.access import describe_revocations
 from copyhold.policy.rbac.prune_roles import describe_wait
 from copyhold.policy.rbac.watch_roles import SECRETS
-from copyhold.policy.render.hints import health_hints, missing_source_hints, source_hints
+from copyhold.policy.render.source_hints import health_hints, missing_source_hints, source_hints
 from copyhold.policy.report.watches import PolledSource, describe_sources, describe_targets
 from copyhold.policy.wording.lists import some
 

@@ -18,7 +18,8 @@ from copyhold.manager.reconcile.plan.proposal import Proposal
 from copyhold.manager.reconcile.read.plan_context import UnitProblem
 from copyhold.manager.reconcile.read.rendered_instance import RenderedInstance
 from copyhold.manager.reconcile.read.sources import Source
-from copyhold.policy.render.hints import Finding, ScopeHints
+from copyhold.policy.render.scope_hints import ScopeHints
+from copyhold.policy.render.source_hints import Finding
 
 EVERY_UNIT = ""
 """Among the units that read a source, in `LastPlan.sources`: a change of the source concerns all units of the parent."""

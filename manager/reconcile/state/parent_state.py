@@ -19,9 +19,9 @@ from copyhold.manager.reconcile.state.last_plan import AllExcept, LastPlan, read
 from copyhold.manager.reconcile.state.packed import packed
 from copyhold.manager.reconcile.state.retries import Retries
 from copyhold.policy.health.rules import Health
-from copyhold.policy.plan.dependencies import Tolerated, tolerated_failures
 from copyhold.policy.plan.order import Plan
 from copyhold.policy.plan.ownership.unchanged_orphans import MAX_ORPHANS
+from copyhold.policy.plan.partial_failures import Tolerated, tolerated_failures
 from copyhold.policy.prune.access import Revocation
 from copyhold.policy.prune.budget import Pruned
 from copyhold.policy.prune.evidence import InventoryView

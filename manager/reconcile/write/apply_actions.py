@@ -24,8 +24,8 @@ from copyhold.policy.plan.decision import Decision, Owner, Verb
 from copyhold.policy.ssa.ownership import Live, field_manager, observe, summarize
 from copyhold.policy.ssa.payload import marks_only
 from copyhold.policy.state.records import applied_record, joined_record, settle
+from copyhold.policy.write.metadata_update import metadata_update
 from copyhold.policy.write.transfers import with_exclusive_fields
-from copyhold.policy.write.write_options import metadata_update
 
 
 def apply(options: ExecuteOptions, owner: Owner, decision: Decision) -> Awaitable[Outcome]:

@@ -25,9 +25,9 @@ from copyhold.policy.kube.quota import fits_instead, may_exceed
 from copyhold.policy.plan.decision import Decision, Owner, Verb
 from copyhold.policy.read.denials import denial_in
 from copyhold.policy.ssa.payload import payload
+from copyhold.policy.write.lost_entries import may_have_lost_entry
 from copyhold.policy.write.recreation import changes_role, check_confirmed, check_not_needed, is_secret_copy
 from copyhold.policy.write.rejections import leftovers, recreates, take_leftovers_patch, with_remedy
-from copyhold.policy.write.write_options import may_have_lost_entry
 
 OBSTACLES = 2
 """The number of failed attempts that one write can recover from: a conflict after lost managedFields, and then a rejection."""

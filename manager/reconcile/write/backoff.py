@@ -8,8 +8,8 @@ from copyhold.manager.reconcile.context import ReconcileContext, Result
 from copyhold.manager.reconcile.state.outcome import unit_of
 from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.policy.plan.order import Plan
-from copyhold.policy.plan.postponing.contest import contested
-from copyhold.policy.plan.postponing.settling import unsettled
+from copyhold.policy.plan.postponing.contest import postpone_repair
+from copyhold.policy.plan.postponing.settling import postpone_rewrite
 from copyhold.policy.write.backoff import backoff, repair_delay
 
 
@@ -39,11 +39,11 @@ def throttle_repairs(ctx: ReconcileContext, state: ParentState, plan: Plan) -> t
     for decision in plan.decisions:
         repairs = state.retries.repairs.get(decision.key)
         wait = repair_delay(repairs, now) if repairs else 0.0
-        if wait > 0 and (postponed := contested(decision)) is not None:
+        if wait > 0 and (postponed := postpone_repair(decision)) is not None:
             decision = postponed
             result.requeue_after(unit_of(decision), wait)
         elif wait := state.retries.rewrite_wait(decision, state.parent.generation, now):
-            decision = unsettled(decision)
+            decision = postpone_rewrite(decision)
             result.requeue_after(unit_of(decision), wait)
         decisions.append(decision)
     return plan.having(decisions), result

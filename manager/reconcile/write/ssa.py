@@ -25,15 +25,8 @@ from copyhold.policy.ssa.merge_lists import Lists, lists_in
 from copyhold.policy.ssa.origin import forgeable_annotations
 from copyhold.policy.ssa.ownership import Live, field_manager, observe, pointer, without_finalizer
 from copyhold.policy.ssa.payload import annotated, identity_only
-from copyhold.policy.write.write_options import (
-    may_release_maps,
-    needs_live_object,
-    prepare_apply,
-    prepare_create,
-    prepare_pinned,
-    rebuilt_entries,
-    without_former_controller,
-)
+from copyhold.policy.write.lost_entries import rebuilt_entries, without_former_controller
+from copyhold.policy.write.write_options import may_release_maps, needs_live_object, prepare_apply, prepare_create, prepare_pinned
 
 
 async def repair_ownership(cluster: Cluster, owner: Owner, decision: Decision) -> Decision | None:

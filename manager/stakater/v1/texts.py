@@ -13,7 +13,7 @@ from copyhold.manager.stakater.errors import with_reason
 from copyhold.manager.stakater.generated.keeper import Keeper
 from copyhold.manager.stakater.generated.sources import GoSource, Output, go_basis
 from copyhold.manager.stakater.v1.request import RenderRequest
-from copyhold.policy.render.placement import check_document
+from copyhold.policy.render.documents import check_document
 
 Answers = list[list[Document] | Problem]
 """One result for each render request, in order. A source that the Template omits has no documents."""

@@ -22,7 +22,7 @@ from copyhold.manager.stakater.generated.sources import ChartSource, GoSource, O
 from copyhold.manager.stakater.library import Library
 from copyhold.manager.stakater.v2.release import ReadSecret, chart_of, release_of
 from copyhold.policy.kube.capabilities import Capabilities
-from copyhold.policy.render.placement import check_document
+from copyhold.policy.render.documents import check_document
 from copyhold.policy.ssa.payload import digest_of
 from copyhold.policy.stakater.generated.stored import Basis
 from copyhold.policy.stakater.hooks import hook_ref, is_hook

@@ -1,8 +1,14 @@
-"""Tells the edits of an item from those of its parent, with the digests in the records."""
+"""Tells the edits of an item from those of its parent, with the digests in the records.
+
+In a rollout, an edit of the parent reaches the units in waves. A change of a `forEach` item must not wait for a wave if it ends
+access: when a team deletes its item, the item's RoleBinding is pruned at once. Each record therefore has a digest of its item
+(`ItemDigest`). If the present digest differs, the item itself has changed.
+"""
 
 from collections.abc import Callable, Container, Iterable, Iterator
 from dataclasses import replace
 
+from copyhold.apis.meta import Key
 from copyhold.apis.parts import is_several, is_shared_with_spec
 from copyhold.apis.record import SHARED, Record
 from copyhold.policy.kube.contents import grants_access, has_data, is_access
@@ -29,7 +35,7 @@ def by_part(digests: ItemDigests) -> dict[str, list[ItemDigest]]:
 
 def is_outdated(record: Record, present: Iterable[ItemDigest]) -> bool:
     """Whether a record is from before an edit of its item."""
-    return any(each.is_edit_of(ItemDigest.parse(record.item_digest)) for each in present)
+    return any(digest.is_edit_of(ItemDigest.parse(record.item_digest)) for digest in present)
 
 
 def with_item_edits(
@@ -42,24 +48,21 @@ def with_item_edits(
 ) -> Plan:
     """Set `skips_wave` for the targets of the items that have left, and for the access that an item may have withdrawn.
 
-    The previous spec is not stored, so only the present one can end that access. `failed` has the parts that it cannot render.
+    The previous spec is not stored, so only the present one can end that access. `failed` has the parts that it cannot render,
+    and `selections` the `selection_digest` of each of its groups.
     """
     items = _Items(digests, generation, PartIndex(failed), selections)
-    access = [each for each in plan.decisions if grants_access(each.key) and each.source.item_digest]
-    changed = {each.key for each in plan.decisions if items.have_changed(each)}
-    withdrawing = [each for each in access if each.key in changed and _may_withdraw(each, plan)]
-    early_parts = {part for each in withdrawing if _takes_other_targets_along(each) for part in items.parts(each.source)}
-    changed_or_new = (each for each in access if each.key in changed or _is_new(each))
-    early = {each.key for each in changed_or_new if early_parts and not early_parts.isdisjoint(items.parts(each.source))}
-    early.update(each.key for each in withdrawing)
+    changed = {decision.key for decision in plan.decisions if items.have_changed(decision)}
+    early_access = _access_that_skips_wave(plan, items, changed)
 
-    def marked(decision: Decision) -> Decision:
+    def mark(decision: Decision) -> Decision:
         target = decision.source
-        if decision.key in early:
+        if decision.key in early_access:
             return replace(decision, skips_wave=True)
         if not isinstance(target, Record) or not target.item:
             return decision
 
+        # The target belongs to an item, and is no longer rendered.
         present = min(items.versions(target), default=None)
         has_changed = decision.key in changed
         is_immediate_secret = is_item_secret(target) and bool(target.item_digest) and is_immediate(target)
@@ -69,9 +72,25 @@ def with_item_edits(
             return replace(decision, skips_wave=is_ending_secret or (has_changed and not has_data(target)))
         if has_changed and is_immediate_secret:
             return replace(decision, skips_wave=True)
-        return with_record(decision, items.waiting(target, present))
+        return with_record(decision, items.waiting_record(target, present))
 
-    return plan.having(map(marked, plan.decisions))
+    return plan.having(map(mark, plan.decisions))
+
+
+def _access_that_skips_wave(plan: Plan, items: _Items, changed: set[Key]) -> set[Key]:
+    """The roles and bindings in which a changed item may withdraw access, and the other changed or new ones of that item."""
+    access = [decision for decision in plan.decisions if grants_access(decision.key) and decision.source.item_digest]
+    withdrawing = [decision for decision in access if decision.key in changed and _may_withdraw(decision, plan)]
+
+    early_parts: set[str] = set()
+    for decision in filter(_takes_other_targets_along, withdrawing):
+        early_parts.update(items.parts(decision.source))
+
+    early = {decision.key for decision in withdrawing}
+    if early_parts:
+        changed_or_new = (decision for decision in access if decision.key in changed or _is_new(decision))
+        early.update(decision.key for decision in changed_or_new if not early_parts.isdisjoint(items.parts(decision.source)))
+    return early
 
 
 class _Items:
@@ -88,7 +107,8 @@ class _Items:
     def versions(self, record: Record) -> Iterator[ItemDigest]:
         """The present digests of a target's items."""
         kind = ItemDigest.parse(record.item_digest).kind
-        return (each for part in self.parts(record) for each in self._present.get(part, ()) if kind in ("", each.kind))
+        for part in self.parts(record):
+            yield from (digest for digest in self._present.get(part, ()) if kind in ("", digest.kind))
 
     def have_changed(self, decision: Decision) -> bool:
         """Whether the recorded item was edited or deleted."""
@@ -97,18 +117,23 @@ class _Items:
             return False
         if desired := decision.item.desired:
             return is_outdated(record, [ItemDigest.parse(desired.item_digest)])
+
         others_need_it = is_shared_with_spec(record.item) or (is_several(record.item) and self._failed.possible(record))
         if others_need_it or self._may_be_deselected(record):
             return False
-        return all(is_outdated(record, [each]) for each in self.versions(record))
+        return all(is_outdated(record, [digest]) for digest in self.versions(record))  # also if the item is deleted
 
-    def waiting(self, record: Record, present: ItemDigest) -> Record:
-        """A removal that waits records that the present spec selects its item, so that a later plan can see a change of it."""
+    def waiting_record(self, record: Record, present: ItemDigest) -> Record:
+        """The record of a removal that waits for its wave.
+
+        It notes that the present spec selects the item, so that a later plan can see a change of that item.
+        """
         before = ItemDigest.parse(record.item_digest)
         kept = before if before.form == present.form and not self._may_be_deselected(record) else present
         return replace(record, item_digest=str(kept._replace(rendering=self._dropped_in_generation, selection=present.selection)))
 
     def _may_be_deselected(self, record: Record) -> bool:
+        """Whether an item may be missing only because an edit of the parent has changed the selection."""
         before = ItemDigest.parse(record.item_digest)
         was_selected = before.rendering == self._dropped_in_generation or before.selection in self._selections
         return not was_selected and not self._index.has_all(record)
@@ -128,6 +153,7 @@ def _is_new(decision: Decision) -> bool:
 
 
 def _may_withdraw(decision: Decision, plan: Plan) -> bool:
+    """Whether a role or a binding may grant less than before: it is removed, loses people, or has another manifest."""
     record = decision.item.record
     desired = decision.item.desired
     if record is None or desired is None or loses_people(record, desired, plan.owner):

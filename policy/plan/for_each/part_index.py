@@ -1,4 +1,8 @@
-"""Finds the parts that a target belongs to."""
+"""Finds the parts that a target belongs to.
+
+A part is one item of `forEach` in one unit. A target of one item belongs to one part. A target that several items share has a
+digest of each item in place of a name, or no digests if the items are too many (`apis/parts.py`).
+"""
 
 from collections.abc import Iterable
 
@@ -27,7 +31,7 @@ class PartIndex:
         return [name for digest in listed_digests(target.item) for name in self._by_digest.get(digest, ())]
 
     def possible(self, target: Desired | Record) -> list[str]:
-        """If a target has too many items to name them, each part of its unit may be one of them."""
+        """The parts that a target may belong to. If it has too many items to name them, these are all parts of its unit."""
         return self.listed(target) if listed_digests(target.item) else self._by_unit.get(target.unit, [])
 
     def has_all(self, target: Desired | Record) -> bool:

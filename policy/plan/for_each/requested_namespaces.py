@@ -1,4 +1,8 @@
-"""Keeps an item of `forEach` out of a Namespace that it requests, but that the parent does not manage."""
+"""Keeps an item of `forEach` out of a Namespace that it requests, but that the parent does not manage.
+
+For example, each item renders a Namespace and a RoleBinding in it. If an item names the existing Namespace of another team,
+that Namespace is a conflict. The RoleBinding must then not be created either.
+"""
 
 from collections.abc import Sequence
 
@@ -12,10 +16,16 @@ def outside_foreign_namespaces(decisions: Sequence[Decision]) -> Sequence[Decisi
     foreign = {decision.key.name for decision in decisions if _may_be_foreign(decision)}
     if not foreign:
         return decisions
-    return [_withheld(each) if each.key.namespace in foreign and _is_claim_of_item(each) else each for each in decisions]
+
+    result = []
+    for decision in decisions:
+        must_wait = decision.key.namespace in foreign and _is_new_target_of_item(decision)
+        result.append(_wait_for_namespace(decision) if must_wait else decision)
+    return result
 
 
 def _may_be_foreign(decision: Decision) -> bool:
+    """Whether the target is a requested Namespace that the parent does not manage, or is not known to manage."""
     item = decision.item
     if item.desired is None or not item.desired.is_requested_namespace:
         return False
@@ -28,13 +38,13 @@ def _is_foreign(decision: Decision) -> bool:
     return decision.verb == Verb.CONFLICT and decision.reason == Reason.FOREIGN
 
 
-def _is_claim_of_item(decision: Decision) -> bool:
-    """A conflict counts too, because its message would advise adopting the object."""
+def _is_new_target_of_item(decision: Decision) -> bool:
+    """Whether an item would create or adopt the target. A conflict counts too, because its message would advise adopting."""
     desired = decision.item.desired
-    is_claim = decision.verb in (Verb.CREATE, Verb.ADOPT) or _is_foreign(decision)
-    return is_claim and desired is not None and bool(desired.item)
+    is_new = decision.verb in (Verb.CREATE, Verb.ADOPT) or _is_foreign(decision)
+    return is_new and desired is not None and bool(desired.item)
 
 
-def _withheld(decision: Decision) -> Decision:
+def _wait_for_namespace(decision: Decision) -> Decision:
     message = f"the target is not applied, because this parent does not manage the requested Namespace {decision.key.namespace}"
     return Decision(decision.item, Verb.SKIP, Reason.WAITING, message)

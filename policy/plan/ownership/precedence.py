@@ -1,4 +1,9 @@
-"""Decides what a local parent may do to an object of the platform, and the reverse. `ranking.py` says which is which."""
+"""Decides what a local parent may do to an object of the platform, and the reverse. `ranking.py` says which is which.
+
+For example, a GlobalTenantResource and a tenant's TenantResource render the same ConfigMap. The platform's values win. If the
+platform also *locks* the object, which means that it protects the whole of it, the tenant's parent can write nothing to it.
+With `creation: TakeOver`, the platform *evicts* the local parents: it removes them and their fields from the object.
+"""
 
 from collections.abc import Mapping
 from dataclasses import replace
@@ -32,6 +37,7 @@ def locks(hold: Holding, key: Key) -> bool:
 
 
 def _lockers(item: Item) -> list[Holding]:
+    """The parents that take precedence over this one, and protect the whole object."""
     return [hold for hold in item.protected_by if locks(hold, item.key)]
 
 
@@ -45,7 +51,7 @@ def unless_locked(decision: Decision, owner: Owner) -> Decision:
     if not lockers or item.live is None or decision.reason in (Reason.TERMINATING, Reason.TAKEN_OVER):
         return decision
 
-    shares = item.live.held_by(owner.manager) is not None
+    shares = item.live.held_by(owner.manager) is not None  # this parent has fields in the object
     is_sole_creator = decision.created and all(hold.mark != "created" for hold in lockers)
     needs_no_write = not decision.writes and decision.verb != Verb.CONFLICT
     if needs_no_write and (is_sole_creator or not shares):
@@ -67,7 +73,9 @@ def unforceable_conflicts(decision: Decision, conflicts: Mapping[str, str]) -> d
     assert desired is not None  # noqa: S101 - only desired targets are applied
     superiors = decision.item.superior_managers
     of_superiors = {field: managers for field, managers in conflicts.items() if superiors.intersection(managers.split(", "))}
-    return of_superiors if decision.forces else disputed(desired, conflicts) | of_superiors
+    if decision.forces:
+        return of_superiors
+    return disputed(desired, conflicts) | of_superiors
 
 
 def is_restricted(owner: Owner, decision: Decision | None) -> bool:
@@ -83,7 +91,8 @@ def is_restricted(owner: Owner, decision: Decision | None) -> bool:
         return decision is not None and decision.item.desired is not None and bool(decision.item.protected_by)
     if decision is None or decision.item.protected_by:
         return True
-    return not any(hold.manager in decision.item.transfer_from for hold in decision.item.higher)
+    is_transferred_by_platform = any(hold.manager in decision.item.transfer_from for hold in decision.item.higher)
+    return not is_transferred_by_platform
 
 
 def release_if_locked(decision: Decision) -> Decision:
@@ -115,8 +124,10 @@ def evicts(item: Item, desired: Desired) -> bool:
     record = item.record
     if not item.lower or record is None or item.kept_by:
         return False
-    if policy.creation is not Creation.TAKE_OVER or not policy.protect or policy.protection is Protection.FIELDS:
+    locks_object = policy.protect and policy.protection is not Protection.FIELDS
+    if policy.creation is not Creation.TAKE_OVER or not locks_object:
         return False
+
     # Only an edit evicts, so that a resync never removes a tenant's fields.
     policy_changed = record.policy.creation is not Creation.TAKE_OVER
     return policy_changed or _has_manifest_changed(record, desired)
@@ -129,7 +140,7 @@ def _has_manifest_changed(record: Record, desired: Desired) -> bool:
     return record.payload not in ("", desired.digest)
 
 
-def overridden(item: Item, owner: Owner) -> list[str]:
+def managers_to_overwrite(item: Item, owner: Owner) -> list[str]:
     """The local parents whose values an update overwrites.
 
     An unchanged conflict stays, so that an upgrade alone overwrites nothing. A permit must get its approved values at once.
@@ -139,6 +150,7 @@ def overridden(item: Item, owner: Owner) -> list[str]:
 
 
 def _has_unchanged_conflict(item: Item) -> bool:
+    """Whether the last apply had a conflict, and neither the manifest nor the object has changed since."""
     if item.record is None or item.desired is None or item.live is None or item.transfer_from:
         return False
     conflict = item.record.conflict

@@ -1,4 +1,9 @@
-"""Determines whether a parent manages a live object, and whether it has created the object."""
+"""Determines whether a parent manages a live object, and whether it has created the object.
+
+There are three kinds of evidence: the parent's entry in managedFields, the UID in its record, and the *origin* annotation. The
+origin names the parent by its *title*, `<Kind>/<namespace>/<name>`. It survives a restore from a backup, in which all UIDs
+change. On a managed object it is *guarded*: admission lets only the controller and an administrator set it.
+"""
 
 from dataclasses import replace
 
@@ -27,9 +32,14 @@ def without_unproven(live: Live, key: Key, record: Record | None, parent: Parent
     if not (parent.traits.native_status and parent.traits.in_controller):
         return live
     is_recorded = record is not None and record.uid == live.uid
-    if is_recorded or any(origin.parent == parent.uid and origin.title and origin.is_about(key) for origin in live.origins):
+    if is_recorded or _has_guarded_origin(live, key, parent):
         return live
     return replace(live, holdings=live.others(parent.manager))
+
+
+def _has_guarded_origin(live: Live, key: Key, parent: Parent) -> bool:
+    """Whether an origin annotation names this parent and this object. An origin without a title is only derived."""
+    return any(origin.parent == parent.uid and origin.title and origin.is_about(key) for origin in live.origins)
 
 
 def restored_origin(item: Item, owner: Owner) -> Origin | None:

@@ -63,14 +63,15 @@ def relation_of(item: Item, owner: Owner) -> Relation:
     if item.is_own_orphan or is_evicting(item, live, owner):
         return Relation.RECLAIMED
 
-    is_local = bool(item.lower) and not item.kept_by
-    if item.is_joinable and is_local:
+    # The object is not this parent's.
+    has_only_local_parents = bool(item.lower) and not item.kept_by
+    if item.is_joinable and has_only_local_parents:
         return Relation.TRANSFER_FROM_LOCAL
     if item.is_joinable:
         return Relation.TRANSFER if item.transfer_from else Relation.JOINABLE
     if live.replications:
         return Relation.REPLICATED
-    if is_local:
+    if has_only_local_parents:
         return Relation.OF_LOCAL
     return Relation.OF_OTHER if item.kept_by else Relation.UNMANAGED
 
@@ -81,13 +82,18 @@ def _has_left_to_platform(item: Item) -> bool:
 
 
 def _to_own_object(item: Item, owner: Owner) -> Relation:
+    """The relation to an object that this parent manages."""
     if not was_created(item, owner):
         return Relation.ADOPTED
     return Relation.SHARED if item.peers and _is_needed_by_another(item, owner) else Relation.CREATED
 
 
 def _is_needed_by_another(item: Item, owner: Owner) -> bool:
-    """Neither an exception nor this parent itself, under its UID from before a restore, keeps an object."""
+    """Whether another parent manages or protects the object.
+
+    A permit that only overrides some fields does not count. Neither does this parent itself, under its UID from before a
+    restore.
+    """
     origin = restored_origin(item, owner)
     former_uid = "" if origin is None else origin.parent
     exceptions = [override.hold for override in item.overrides if override.hold.exception_record]

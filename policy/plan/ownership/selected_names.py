@@ -1,6 +1,7 @@
 """Keeps two parents from sharing a target whose name comes from a source selector or an item of `forEach`.
 
 A tenant who can write a source or an item chooses that name, and could otherwise add fields to the target of another parent.
+Such a name is *selected*, and one that the spec spells out is *stated*. A stated name of the platform wins over a selected one.
 """
 
 from dataclasses import replace
@@ -20,38 +21,47 @@ def is_selected(group: Group, manifest: Manifest, *, is_copy: bool) -> bool:
     sources = group.copies if is_copy else group.context
     if group.for_each is None and all(query.name or query.copy_name for query in sources):
         return False
-    copies = (query.copy_name or query.name for query in group.copies)
-    stated = copies if is_copy else (at(target, ("metadata", "name")) for target in group.targets)
-    return at(manifest, ("metadata", "name")) not in stated
+
+    name = at(manifest, ("metadata", "name"))
+    if is_copy:
+        return name not in (query.copy_name or query.name for query in group.copies)
+    return name not in (at(target, ("metadata", "name")) for target in group.targets)
 
 
 def creators_to_check(item: Item, parent: Parent) -> list[Holding]:
-    """The other parents whose records decide whether the object may be shared.
-
-    `creation: Merge` asks for sharing, but a selected name reaches a whole protected object only if that object is the item.
-    A takeover of the unit's own Namespace would delete it when it is no longer selected.
-    """
+    """The other parents whose records decide whether the object may be shared."""
     desired = item.desired
     if desired is None or item.live is None or not item.peers or not parent.traits.has_groups:
         return []
-    is_settled = item.live.held_by(parent.manager) is not None and not desired.selected
-    if is_settled or desired.own_unit:
+    has_stated_target = item.live.held_by(parent.manager) is not None and not desired.selected
+    if has_stated_target:
+        return []
+    if desired.own_unit:  # a takeover of the unit's own Namespace would delete it when it is no longer selected
         return []
     if desired.policy.creation is not Creation.MERGE:
         return [hold for hold in item.kept_by if hold.mark == "created"]
-    is_checked = desired.selected and not desired.is_own_item
-    return [hold for hold in item.kept_by if is_checked and hold.protects and hold.protection != Protection.FIELDS]
+
+    # `creation: Merge` asks for sharing, but a selected name reaches a whole protected object only if that object is the item.
+    if not desired.selected or desired.is_own_item:
+        return []
+    return [hold for hold in item.kept_by if hold.protects and hold.protection != Protection.FIELDS]
 
 
 def with_creator(item: Item, parent: Parent, hold: Holding, creator: Parent, record: Record) -> Item:
-    """The item, given the record of another parent that has created or adopted the object."""
+    """The item with the proof that one of the two parents excludes the other, or that the other one must yield.
+
+    `hold`, `creator` and `record` belong to the other parent, which has created or adopted the object.
+    """
     assert item.desired is not None  # noqa: S101 - see `creators_to_check`
     assert item.live is not None  # noqa: S101
     if not item.desired.selected and not record.selected:
         return item
-    if item.desired.selected or parent.is_local or record.generated:  # a takeover would remove the generated values
+
+    # Only a stated name of the platform takes the object, and only if that removes no generated values.
+    if item.desired.selected or parent.is_local or record.generated:
         has_equal_claim = item.live.held_by(parent.manager) is not None and (record.selected or creator.is_local)
         return item if has_equal_claim else item.with_proof(Proof.EXCLUDES, hold)
+
     yielding = replace(hold, title=str(creator))
     peers = (
         replace(peer, holding=yielding, precedence=Precedence.LOWER) if peer.holding == hold else peer for peer in item.peers

@@ -1,4 +1,9 @@
-"""Recognises the targets that existed before Copyhold, and describes what their takeover has left."""
+"""Recognises the targets that existed before Copyhold, and describes what their takeover has left.
+
+With `creation: TakeOver`, a parent inherits the fields of the object's previous writers, such as Helm or kubectl. A complete
+takeover leaves an annotation, which is `Live.taken_from`. An *unfinished* one has inherited only the applied fields, so the
+previous writers still own the rest. The *note* in the status tells the user what is left.
+"""
 
 from collections.abc import Iterator, Mapping
 
@@ -26,7 +31,7 @@ def unfinished_roles(record: Record | None, taken_from: str) -> tuple[Role, ...]
     return (Role.CREATOR, Role.TOOL) if _may_be_taken(record) else (Role.CREATOR,)
 
 
-def unfinished(item: Item, live: Live) -> list[Writer]:
+def unfinished_writers(item: Item, live: Live) -> list[Writer]:
     """The previous writers from which a takeover has inherited only the applied fields."""
     roles = unfinished_roles(item.record, live.taken_from)
     return [writer for writer in live.writers if writer.role in roles]
@@ -35,7 +40,7 @@ def unfinished(item: Item, live: Live) -> list[Writer]:
 def was_taken(item: Item) -> bool:
     """Whether the object existed before Copyhold, or may have."""
     live = item.live
-    return live is not None and bool(live.taken_from or _may_be_taken(item.record) or unfinished(item, live))
+    return live is not None and bool(live.taken_from or _may_be_taken(item.record) or unfinished_writers(item, live))
 
 
 def has_older_values(key: Key, live: Live) -> bool:
@@ -51,7 +56,9 @@ def takeover_note(item: Item, live: Live | None) -> str:
 
 
 def _notes(item: Item, live: Live) -> Iterator[str]:
-    previous = unfinished(item, live)
+    previous = unfinished_writers(item, live)
+
+    # Helm may still delete the object.
     is_taking = item.desired is not None and item.desired.policy.creation is Creation.TAKE_OVER
     release = HELM_RELEASE.fullmatch(live.taken_from)
     is_from_helm = release or live.taken_from in HELM or any(writer.name in HELM for writer in previous)
@@ -63,11 +70,13 @@ def _notes(item: Item, live: Live) -> Iterator[str]:
             f"`kubectl delete secret -n {namespace} -l owner=helm,name={name}`, and then remove creation: TakeOver"
         )
 
+    # The previous writers have fields that the next edit removes.
     for writer in previous:
         if fields := ", ".join(filter(None, (writer.content, writer.metadata))):
             remedy = "the next edit of this target removes or resets them, so add those that you need to the manifest"
             yield f"field manager {writer.name!r} has leftover fields from before the takeover ({fields}): {remedy}"
 
+    # Other clients have content that stays.
     others = [writer for writer in live.writers if writer.content and writer not in previous]
     if others and (live.taken_from or previous or _may_be_taken(item.record)):
         content = ", ".join(f"{writer.name!r} ({writer.content})" for writer in others)

@@ -1,6 +1,7 @@
 """Recognises an unchanged object that a parent has orphaned. Such an object *returns*: the parent manages it again.
 
 A user can write any metadata on an orphan. The proof is therefore a digest in the parent's status.
+For example, a target with `deletion: Orphan` is removed from the spec and then added again. It returns without a conflict.
 """
 
 from collections.abc import Sequence
@@ -33,8 +34,11 @@ def orphan_digest(found: Manifest) -> str:
 def may_return(decision: Decision, owner: Owner) -> bool:
     """Whether the parent orphans an object that it has created, manages alone, and that has not drifted."""
     item = decision.item
-    if item.live is None or item.record is None or item.record.gone or decision.keeps_origin:
+    if item.live is None or item.record is None:
         return False
+    if item.record.gone or decision.keeps_origin:
+        return False
+
     mine = item.live.held_by(owner.manager)  # None if a crash has interrupted the orphaning
     has_drifted = mine is not None and mine.fields != item.record.entry
     is_own = decision.created and not item.managed_by and not has_drifted
@@ -49,5 +53,5 @@ def may_be_returning(item: Item) -> bool:
 
 
 def with_return(item: Item, found: Manifest, orphans: Sequence[str]) -> Item:
-    """The item for this version of the whole object, if that is an orphan of the parent."""
+    """The item with `is_own_orphan`, if the digest of the whole object is one of the `orphans` of the parent."""
     return replace(item, live=observe(found), is_own_orphan=True) if orphan_digest(found) in orphans else item

@@ -1,4 +1,8 @@
-"""Recognises the writes that undo the work of another client. Too many of them make a target Contested."""
+"""Recognises the writes that undo the work of another client. Too many of them make a target Contested.
+
+For example, another controller resets a field each time that Copyhold has repaired it. `policy/write/backoff.py` computes how
+long the next repair waits.
+"""
 
 from dataclasses import replace
 
@@ -6,25 +10,25 @@ from copyhold.apis.reasons import Reason
 from copyhold.policy.kube.jobs import JOB
 from copyhold.policy.plan.decision import Decision, Verb
 
-_ANEW = frozenset({Verb.CREATE, Verb.ADOPT})
+_FIRST_APPLIES = frozenset({Verb.CREATE, Verb.ADOPT})
 
 
 def is_repair(decision: Decision) -> bool:
-    """Whether a write repairs another client's change or deletion of a wanted target.
-
-    A wanted target is removed only if another client has deleted it and Copyhold's finalizer is left. That drops its record.
-    """
+    """Whether a write repairs another client's change or deletion of a wanted target."""
     record = decision.item.record
-    if decision.verb in _ANEW:
-        return record is not None and bool(record.uid)
-    return decision.reason == Reason.DRIFTED or (decision.verb == Verb.REMOVE and decision.item.desired is not None)
+    if decision.verb in _FIRST_APPLIES:
+        return record is not None and bool(record.uid)  # the parent has had this target before
+    if decision.reason == Reason.DRIFTED:
+        return True
+    # A wanted target is removed only if another client has deleted it and Copyhold's finalizer is left. That drops its record.
+    return decision.verb == Verb.REMOVE and decision.item.desired is not None
 
 
-def contested(decision: Decision) -> Decision | None:
+def postpone_repair(decision: Decision) -> Decision | None:
     """The decision that postpones a repair, or None if the decision must not wait."""
     if decision.reason == Reason.DRIFTED:
         message = f"another client keeps changing {decision.key}, so Copyhold delays its repairs: see its managedFields"
-    elif decision.verb in _ANEW:
+    elif decision.verb in _FIRST_APPLIES:
         message = (
             f"another client keeps deleting {decision.key}, so Copyhold waits before it applies it again: "
             "find that client in the audit log, or remove the target from the spec"

@@ -31,6 +31,8 @@ def unless_cleaned_up(decision: Decision, endings: Callable[[str], Ending], name
     desired = item.desired
     record = item.record
     live = item.live
+
+    # 1. Has an expiring Job of this parent been deleted, and not together with its namespace?
     if item.key[:2] != JOB or desired is None or record is None:
         return decision
     is_timer = item.key.name.startswith(FAIL_SAFE_PREFIX)  # a permit needs it until its end
@@ -43,6 +45,7 @@ def unless_cleaned_up(decision: Decision, endings: Callable[[str], Ending], name
     if item.namespace_terminating or record.reason == Reason.TERMINATING:
         return decision
 
+    # 2. Another manifest or a new namespace runs the Job again.
     namespace_uid = text_at(namespaces.get(item.key.namespace, {}), "metadata", "uid")
     digest = digest_of([desired.manifest, namespace_uid])
     finished = record.fields if isinstance(record.fields, FinishedJob) else None
@@ -50,18 +53,21 @@ def unless_cleaned_up(decision: Decision, endings: Callable[[str], Ending], name
     if changed:
         return replace(decision, reason=Reason.CHANGED) if decision.verb == Verb.CREATE else decision
 
+    # 3. Record how it has ended. A Job that was deleted before its end runs again too.
     stored = _STORED.get(finished.ending, Ending.UNKNOWN) if finished else Ending.UNKNOWN
     ending = _ending(desired, record, endings(record.uid), stored)
     item = replace(item, record=replace(record, fields=FinishedJob(ending.value, digest), payload=desired.digest))
     if ending is Ending.UNFINISHED:
         return replace(decision, item=item)
 
+    # 4. Report the result. Only with `policy.wait` does a failure count.
     reason = _NOT_HEALTHY.get(ending, Reason.CLEANED_UP) if desired.policy.wait else Reason.CLEANED_UP
     verb = Verb.REMOVE if decision.verb == Verb.REMOVE else Verb.SKIP  # Copyhold's finalizer must still be removed
     return Decision(item, verb, reason, f"{_MESSAGES[ending]}: {_AGAIN}", record.created)
 
 
 def _expires(desired: Desired) -> bool:
+    """Whether Kubernetes deletes the Job after its run."""
     spec = desired.manifest.get("spec")
     return isinstance(spec, dict) and "ttlSecondsAfterFinished" in spec and not spec.get("suspend")
 

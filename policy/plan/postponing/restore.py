@@ -69,6 +69,7 @@ def is_restored(parent: Parent) -> bool:
     if parent.kind.finalizer not in parent.finalizers:
         return False
 
+    # Copyhold adds its finalizer with a patch. Without such a patch since the creation, the finalizer came with the object.
     path = ("f:metadata", "f:finalizers", f'v:"{parent.kind.finalizer}"')
     owners = [entry for entry in entries_of(parent.object) if below(entry, path) is not None and entry.get("manager") != WIPED]
     if not parent.traits.in_controller and not owners:
@@ -95,9 +96,12 @@ def was_restored(target: Manifest) -> bool:
 def _seconds_left(
     decision: Decision, parent: Parent, parent_age: float | None, namespaces: Mapping[str, Manifest], now: datetime
 ) -> float:
+    """The seconds until a target may be created. `parent_age` is None unless the parent was restored."""
     desired = decision.item.desired
     record = decision.item.record
     conditional = desired is not None and _is_conditional(desired)
+
+    # A restored parent waits for the targets that it has not applied yet.
     left = 0.0
     if parent_age is not None and (record is None or not record.uid):
         if conditional:
@@ -105,6 +109,7 @@ def _seconds_left(
         elif origin_title(parent):  # an instance would overwrite such a target anyway
             left = PLAIN_WAIT - parent_age
 
+    # Any parent waits for a conditional target in a restored namespace.
     namespace = namespaces.get(decision.key.namespace) if conditional else None
     if namespace is not None and is_restored_by_velero(namespace["metadata"]):
         left = max(left, _namespace_wait(decision.key, namespace, parent, now) - age(namespace, now))
@@ -118,7 +123,10 @@ def _is_conditional(desired: Desired) -> bool:
 
 
 def _namespace_wait(key: Key, namespace: Manifest, parent: Parent, now: datetime) -> float:
-    """Velero restores custom resources after `DATA_KINDS`. A parent that it has restored since then shows that they are done."""
+    """The whole wait in seconds for a target in a restored namespace.
+
+    Velero restores custom resources after `DATA_KINDS`. A parent that it has restored since then shows that they are done.
+    """
     data_is_restored = VELERO_LABEL in parent.labels and age(parent.object, now) <= age(namespace, now)
     return DATA_WAIT if (key.group, key.kind) in DATA_KINDS and not data_is_restored else CONDITIONAL_WAIT
 

@@ -1,4 +1,7 @@
-"""Slows down a target that its parent also reads, and that renders differently after each write."""
+"""Slows down a target that its parent also reads, and that renders differently after each write.
+
+For example, a template reads a ConfigMap, and writes a counter plus one to it. Each write then triggers the next one.
+"""
 
 from dataclasses import replace
 from typing import NamedTuple
@@ -38,7 +41,7 @@ def is_rewrite(decision: Decision) -> bool:
     return desired is not None and desired.as_source is not None and decision.writes and decision.reason != Reason.DRIFTED
 
 
-def unsettled(decision: Decision) -> Decision:
+def postpone_rewrite(decision: Decision) -> Decision:
     """The decision that postpones a rewrite."""
     desired = decision.item.desired
     assert desired is not None and desired.as_source is not None  # noqa: S101, PT018 - see `is_rewrite`

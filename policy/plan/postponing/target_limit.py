@@ -8,7 +8,7 @@ from copyhold.policy.plan.order import Plan
 from copyhold.policy.record_index import RecordIndex
 
 
-def admitted(records: RecordIndex) -> int:
+def count_admitted(records: RecordIndex) -> int:
     """The number of a parent's targets that count towards the limit."""
     return sum(count for tally, count in records.counts.items() if tally.reason != Reason.TARGET_LIMIT_REACHED)
 

@@ -1,4 +1,8 @@
-"""Determines, without rendering, whether the namespace or the Tenant of a target has left a parent's scope."""
+"""Determines, without rendering, whether the namespace or the Tenant of a target has left a parent's scope.
+
+A blocked parent renders nothing, and must still prune the targets of a namespace that it no longer selects. The answer comes
+from the record and the tenancy alone. If these leave any doubt, the target has not left.
+"""
 
 from collections.abc import Callable, Collection
 from functools import cache
@@ -41,8 +45,10 @@ def departures(intent: Intent, tenancy: Tenancy, reserved: frozenset[str]) -> Ca
         return tenant in tenancy.tenants and selects_tenant(scope.tenants, tenancy.tenants[tenant])
 
     def remains(unit: Unit, record: Record) -> bool:
+        """Whether the scope still has a unit that corresponds to a recorded one. The unit "" of scope None always remains."""
         is_unit = is_selected if scope.kind == ScopeKind.TENANT else is_served
-        return any(not name or is_unit(name) for name in present_units(unit, record, intent, tenancy) or ())
+        names = present_units(unit, record, intent, tenancy) or ()
+        return any(not name or is_unit(name) for name in names)
 
     def has_left(record: Record) -> bool:
         unit = record.unit
@@ -52,6 +58,8 @@ def departures(intent: Intent, tenancy: Tenancy, reserved: frozenset[str]) -> Ca
             return True
         if units := _units_of_access(record, intent):
             return not any(remains(sharing_unit, record) for sharing_unit in units)
+
+        # The target has at most one unit, whose meaning depends on the scope.
         if scope.kind == ScopeKind.NONE:
             return False
         if scope.kind == ScopeKind.TENANT:

@@ -10,7 +10,7 @@ class FailedItems:
     """The units in which each item has failed."""
 
     def __init__(self) -> None:
-        self._units: dict[tuple[str | None, Key | None], set[str]] = {}  # by the arguments of `units_of`
+        self._units: dict[tuple[str | None, Key | None], set[str]] = {}  # by item (None for any), and by target (None for all)
         self.namespaces: set[str] = set()  # of the items
         self.targets: set[Key] = set()  # those that a failure names
 

@@ -1,4 +1,8 @@
-"""Updates the list of the producers that share a role, a binding or a Secret, so that no other failure keeps that access."""
+"""Updates the list of the producers that share a role, a binding or a Secret, so that no other failure keeps that access.
+
+For example, the namespaces `a` and `b` both render one ClusterRoleBinding, so `Record.sharers` lists the two. If they drop it
+while `c` fails to render, it is pruned. If `a` fails, it stays.
+"""
 
 from collections.abc import Callable, Collection, Set
 from dataclasses import replace
@@ -12,7 +16,10 @@ from copyhold.policy.ssa.payload import Desired
 
 
 def failed_beside(failures: Failures, record: Record, target: Desired, rendering: Collection[Producer]) -> set[Producer]:
-    """The failed producers of a target that others still render. None keeps access that it has never granted."""
+    """The failed producers of a target that the producers in `rendering` still render.
+
+    There are none if the manifest has changed, because a failed producer must not keep access that it has never granted.
+    """
     if target.digest != record.payload:
         return set()
     working = {(unit.key, item) for unit, item in rendering if unit}
@@ -29,7 +36,10 @@ def failed_beside(failures: Failures, record: Record, target: Desired, rendering
 def rendered_list(
     failures: Failures, record: Record | None, producers: Set[Producer], is_unplanned: Callable[[str], bool] | None
 ) -> Sharers | None:
-    """The list of a rendered target. A plan of some units leaves the entries of the others, and cannot begin a list."""
+    """`Record.sharers` for a rendered target. `is_unplanned` is None in a plan of all units.
+
+    A plan of some units keeps the entries of the others, and cannot begin a list.
+    """
     if is_unplanned is None or record is None:
         return as_sharers(producers)
     recorded = producers_of(record, failures.intent)

@@ -54,7 +54,8 @@ def causes(intent: Intent, desired: Desired, tenancy: Tenancy, *, frozen: bool) 
     groups = {ref.path: group for group, ref in zip(intent.groups, group_refs(intent), strict=True) if ref.path in paths}
     found = [] if frozen else [Cause(Trigger.EDIT, f"an edit removes or renames {' and '.join(desired.sources)}")]
     if len(desired.sources) == 1:  # otherwise, another source still renders it
-        found += [Cause(Trigger.SOURCE, text) for path, group in groups.items() for text in _sources(path, group, desired)]
+        for path, group in groups.items():
+            found += [Cause(Trigger.SOURCE, text) for text in _sources(path, group, desired)]
     found += _items(list(groups.values()), desired.item)
     found += _namespaces(intent, list(groups.values()), desired, tenancy)
     found += _tenants(intent, desired, tenancy)
@@ -68,6 +69,7 @@ def deleting_tenant(key: Key, tenancy: Tenancy) -> str:
 
 
 def _sources(path: str, group: Group, desired: Desired) -> Iterator[str]:
+    """The texts for the changes of a group's sources that withdraw a target."""
     copied = group.queries.get(desired.sources[0].removeprefix(f"{path}."))
     if copied is not None:
         name = "/".join(filter(None, (copied.namespace, copied.name or desired.key.name)))
@@ -79,6 +81,7 @@ def _sources(path: str, group: Group, desired: Desired) -> Iterator[str]:
 
 
 def _items(groups: Sequence[Group], item: str) -> Iterator[Cause]:
+    """The change of its item that withdraws a target, if any."""
     if not item or is_shared_with_spec(item):
         return
     subject = f"the item {item}" if is_single(item) else "the last of its items"
@@ -95,14 +98,17 @@ def _how_it_leaves(query: Query) -> str:
 
 
 def _namespaces(intent: Intent, groups: Sequence[Group], desired: Desired, tenancy: Tenancy) -> Iterator[Cause]:
-    scope, unit, tenant = intent.scope, desired.unit, desired.tenant
+    """The changes of namespaces that withdraw a target."""
+    scope = intent.scope
+    unit = desired.unit
+    tenant = desired.tenant
     if unit == SHARED:
         noun = "namespace" if scope.kind in BY_NAMESPACE else "Tenant"
         yield Cause(Trigger.SELECTION, f"the last {noun} that it is rendered for is no longer selected")
         return
     selectors = _selectors(intent, groups)
     if scope.kind in BY_NAMESPACE and all(selectors):
-        is_whole = selectors == _selectors(intent, intent.groups)
+        is_whole = selectors == _selectors(intent, intent.groups)  # no other group keeps targets in the namespace
         text = f"the labels of namespace {unit} no longer match {' or '.join(f'`{selector}`' for selector in selectors)}"
         yield Cause(Trigger.SELECTION, text, lambda other: is_whole and other.unit == unit)
     if scope.kind is ScopeKind.NAMESPACE:
@@ -118,7 +124,9 @@ def _selectors(intent: Intent, groups: Sequence[Group]) -> list[str]:
 
 
 def _tenants(intent: Intent, desired: Desired, tenancy: Tenancy) -> Iterator[Cause]:
-    scope, tenant = intent.scope, desired.tenant
+    """The changes of its Tenant that withdraw a target."""
+    scope = intent.scope
+    tenant = desired.tenant
     if not tenant or scope.kind not in WITH_TENANTS:
         return
     if scope.tenants and scope.tenants.requirements:
@@ -129,6 +137,7 @@ def _tenants(intent: Intent, desired: Desired, tenancy: Tenancy) -> Iterator[Cau
 
 
 def _membership(tenant: str, tenancy: Tenancy) -> str:
+    """The selector by which a Tenant gets its namespaces."""
     if tenancy.source is TenantSource.CAPSULE:
         return f"{capsule.TENANT_LABEL}={tenant}"
     return str(selector_of(tenancy.tenants[tenant]))

@@ -1,7 +1,7 @@
 """Changes that concern no unit of a parent, and still change its status or let it prune again."""
 
 from copyhold.manager.reconcile.read.plan_context import NO_UNIT
-from copyhold.policy.render.hints import ScopeHints
+from copyhold.policy.render.scope_hints import ScopeHints
 from tests.support.manager.triggers import ALL, GOLD, local, scene, selecting, space, tenant
 
 

@@ -16,7 +16,7 @@ from copyhold.manager.kube.interfaces import Event, Resource
 from copyhold.manager.reconcile.read.plan_context import NO_UNIT
 from copyhold.manager.reconcile.read.sources import Source
 from copyhold.manager.reconcile.state.packed import packed, unpacked
-from copyhold.policy.render.hints import scope_hints
+from copyhold.policy.render.scope_hints import scope_hints
 from copyhold.policy.tenancy import select
 from tests.support.build import parent, record, want
 from tests.support.manager.triggers import ALL, EVERY, GOLD, READY, local, scene, selecting, space, tenant

@@ -13,12 +13,12 @@ from copyhold.manager.reconcile.plan.unresolved import is_certainly_unwanted, wi
 from copyhold.manager.reconcile.render.rendering import Rendering
 from copyhold.policy.record_index import RecordIndex
 from copyhold.policy.render.duplicates import distinct
-from copyhold.policy.render.items import without_rivals
 from copyhold.policy.render.producers.departure import departures, present_units
 from copyhold.policy.render.producers.failed_items import FailedItems
 from copyhold.policy.render.producers.kept_by_failures import Failures
 from copyhold.policy.render.producers.recorded import Producer, listed_producers
 from copyhold.policy.render.producers.sharers import with_failed_sharers
+from copyhold.policy.render.rivals import without_rivals
 from copyhold.policy.state.items import records_of, status_items
 from copyhold.policy.state.packing import pack_sharers
 from copyhold.policy.state.records import with_current_producer

@@ -11,7 +11,7 @@ from copyhold.apis.record import Record
 from copyhold.policy.cel.conditions import is_ready
 from copyhold.policy.health.rules import HEALTHY, RULES, UNJUDGED, Health, judge, with_health
 from copyhold.policy.record_index import RecordIndex
-from copyhold.policy.render.hints import health_hints
+from copyhold.policy.render.source_hints import health_hints
 from copyhold.policy.state.layout import FULL
 from copyhold.policy.state.values import MESSAGES
 from tests.support import build

@@ -10,7 +10,8 @@ from hypothesis import strategies as st
 from copyhold.apis.problems import Blocked, Invalid
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED, Record
-from copyhold.policy.plan.dependencies import check_dependencies, has_only_earlier_failures, tolerated_failures, works_elsewhere
+from copyhold.policy.plan.dependencies import check_dependencies
+from copyhold.policy.plan.partial_failures import has_only_earlier_failures, tolerated_failures, works_elsewhere
 from copyhold.policy.record_index import RecordIndex
 from tests.support.build import record, want
 

@@ -6,15 +6,8 @@ import pytest
 
 from copyhold.apis.intent import Family, Group, Intent, Query, Scope, ScopeKind
 from copyhold.apis.selector import Selector
-from copyhold.policy.render.hints import (
-    Finding,
-    ScopeHints,
-    copy_finding,
-    query_finding,
-    scope_hints,
-    source_hints,
-    template_finding,
-)
+from copyhold.policy.render.scope_hints import ScopeHints, scope_hints
+from copyhold.policy.render.source_hints import Finding, copy_finding, query_finding, source_hints, template_finding
 from copyhold.policy.tenancy import UNCLEAR, Tenancy, select, tenancy
 from tests.support.policy.namespace_names import named
 from tests.support.policy.tenancy import RESERVED, space, tenant

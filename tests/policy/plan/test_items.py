@@ -13,13 +13,11 @@ from copyhold.apis.parts import MAX_LISTED, is_several, is_shared_with_spec, ite
 from copyhold.apis.problems import Problem
 from copyhold.apis.record import PendingChange
 from copyhold.policy.render.item_digests import ItemDigest, item_digest
-from copyhold.policy.render.items import (
-    check_namespace,
-    may_replace,
-    without_rivals,
-)
+from copyhold.policy.render.item_namespaces import check_namespace
+from copyhold.policy.render.items import may_replace
 from copyhold.policy.render.producers.departure import has_left_tenant
 from copyhold.policy.render.producers.failed_items import FailedItems
+from copyhold.policy.render.rivals import without_rivals
 from copyhold.policy.state.items import records_of, status_items
 from copyhold.policy.state.shards import decode, encode
 from copyhold.policy.tenancy import Tenancy, Unit

@@ -13,7 +13,7 @@ from copyhold.apis.meta import Key, Manifest
 from copyhold.apis.reasons import Reason
 from copyhold.policy.plan.decide import decide
 from copyhold.policy.plan.decision import PRUNES, Decision, Verb
-from copyhold.policy.plan.order import LAST, RANKS, Plan, held_back, in_apply_order, rank, steps
+from copyhold.policy.plan.order import LAST, RANKS, Plan, block_prunes, in_apply_order, rank, steps
 from copyhold.policy.render.duplicates import distinct
 from copyhold.policy.ssa.payload import PLAIN, Desired
 from tests.support.build import OWNER, hold, item, live, record, want
@@ -117,7 +117,7 @@ def test_order_does_not_depend_on_the_input_order(decisions: list[Decision], ran
 
 @given(DECISIONS)
 def test_blocked_removal_becomes_a_skip(decisions: list[Decision]) -> None:
-    held = held_back(decisions, "confirm it")
+    held = block_prunes(decisions, "confirm it")
     assert Plan(OWNER, held).removals == ()
     for before, after in zip(decisions, held, strict=True):
         if before.verb in PRUNES:

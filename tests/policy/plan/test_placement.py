@@ -11,7 +11,8 @@ from copyhold.apis.intent import Policy, ScopeKind, WriteOptions
 from copyhold.apis.meta import Manifest, Ref
 from copyhold.apis.problems import Blocked, Invalid
 from copyhold.apis.reasons import Reason
-from copyhold.policy.render.placement import NEEDED_VERBS, KindInfo, Place, check_document, place
+from copyhold.policy.render.documents import check_document
+from copyhold.policy.render.placement import NEEDED_VERBS, KindInfo, Place, place
 from copyhold.policy.ssa.payload import Desired
 from copyhold.policy.tenancy import Unit
 

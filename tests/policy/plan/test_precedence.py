@@ -14,14 +14,14 @@ from copyhold.policy.plan.decision import Decision, Verb
 from copyhold.policy.plan.ownership.precedence import (
     evicts,
     is_restricted,
+    managers_to_overwrite,
     may_be_evicted,
-    overridden,
     possibly_joinable,
     release_if_locked,
     sharing_note,
     unforceable_conflicts,
 )
-from copyhold.policy.plan.ownership.ranking import ranked
+from copyhold.policy.plan.ownership.ranking import with_ranked_peers
 from copyhold.policy.plan.peers import Proof
 from copyhold.policy.ssa.origin import Origin
 from copyhold.policy.tenancy import Tenancy
@@ -47,7 +47,7 @@ def rank(me, other, *, home="solar-dev", account="default", exists=True, **holdi
     theirs = made(other, OTHER)
     held = replace(hold(), manager=theirs.manager, **{"protects": True, **holding})
     given = item(WANT, live(held), managed_by=(held,) if exists else ())
-    found = ranked(given, made(me, ME, home), Identity(home, account), lambda _uid: theirs if exists else None, WORLD)
+    found = with_ranked_peers(given, made(me, ME, home), Identity(home, account), lambda _uid: theirs if exists else None, WORLD)
     return "".join(f"{side}: {each.title}" for side in ("higher", "lower") for each in getattr(found, side))
 
 
@@ -213,7 +213,7 @@ def conflicting(payload, version="10"):
     ],
 )
 def test_a_reported_conflict_waits_for_a_change(known, temporary, overrides):
-    assert overridden(over(TAKER, known), replace(OWNER, temporary=temporary)) == [TENANTS.manager] * overrides
+    assert managers_to_overwrite(over(TAKER, known), replace(OWNER, temporary=temporary)) == [TENANTS.manager] * overrides
 
 
 @pytest.mark.parametrize(

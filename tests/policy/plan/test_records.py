@@ -15,7 +15,7 @@ from copyhold.apis.seen import RemovalDigest
 from copyhold.policy.plan.conflicts import conflict_basis
 from copyhold.policy.plan.decide import decide
 from copyhold.policy.plan.decision import Decision, Item, Verb
-from copyhold.policy.plan.order import held_back
+from copyhold.policy.plan.order import block_prunes
 from copyhold.policy.plan.peers import Proof
 from copyhold.policy.state.records import DELETED_NAMESPACE, first_record, joined_record, pending_record, settle
 from tests.support.build import OWNER, hold, item, live, policy, record, want
@@ -197,7 +197,7 @@ def test_record_is_kept_until_the_target_is_deleted(of: Item, ok: bool, reason: 
 
 
 def test_removal_blocked_by_the_delete_budget_is_recorded_as_a_failure() -> None:
-    (held,) = held_back([decide(item(None, MINE, record()), OWNER)], "annotate the parent")
+    (held,) = block_prunes([decide(item(None, MINE, record()), OWNER)], "annotate the parent")
     after = settle(held, OWNER)
     assert after == record(ok=False, reason=Reason.PRUNE_BLOCKED, message="annotate the parent")
 

@@ -11,7 +11,7 @@ from copyhold.policy.plan.subjects import (
     MAX_RECORDED,
     Person,
     Replacements,
-    granted,
+    granted_people,
     names_in,
     patch_without_people,
     recorded_people,
@@ -84,7 +84,7 @@ def test_edited_subjects_are_taken_unless_the_parent_overwrites_or_deletes_them(
 
 def test_a_record_has_the_applied_people_until_they_are_removed():
     recorded = recording(ALICE, BOB, ROBOT)
-    assert granted(recorded, {ALICE, BOB, ROBOT, Person("Group", "alice")}) == BOTH
+    assert granted_people(recorded, {ALICE, BOB, ROBOT, Person("Group", "alice")}) == BOTH
     assert recorded_without(recorded, {ALICE}) == recording(BOB).people
     assert recorded_without(recorded, BOTH) == recording().people == ()
     assert recorded_without(OLD, {ALICE}) is None

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from copyhold.policy.plan.ownership.takeovers import unfinished, was_taken
+from copyhold.policy.plan.ownership.takeovers import unfinished_writers, was_taken
 from copyhold.policy.ssa.writers import Role, Writer
 from tests.support.build import hold, item, live, record, want
 
@@ -26,4 +26,4 @@ def test_the_annotation_the_policy_or_a_previous_writer_shows_a_takeover(recorde
     writer = Writer("client", role, ".data.b", "")
     target = item(None, replace(live(hold()), taken_from=taken_from, writers=(writer,)), recorded)
     assert was_taken(target) is taken
-    assert unfinished(target, target.live) == [writer] * previous
+    assert unfinished_writers(target, target.live) == [writer] * previous

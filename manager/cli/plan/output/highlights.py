@@ -11,7 +11,7 @@ from copyhold.manager.cli.plan.output.targets import STYLES, PlanLine, claim_lin
 from copyhold.manager.client.planner.plan_report import Claims, Omission, OrderRisk, PlannedTarget, PlanReport
 from copyhold.policy.kube.contents import grants_access
 from copyhold.policy.plan.decision import Verb
-from copyhold.policy.wording.causes import located
+from copyhold.policy.wording.causes import with_place
 
 
 class Highlight(NamedTuple):
@@ -78,5 +78,5 @@ def _risk_line(parent: Parent, risk: OrderRisk) -> PlanLine:
 
 
 def _omission_line(omission: Omission) -> PlanLine:
-    text = located(omission.kind, omission.message)
+    text = with_place(omission.kind, omission.message)
     return row("error", f"{text} (this may hide changes)", "bold red") if omission.may_hide_changes else row("note", text, "dim")

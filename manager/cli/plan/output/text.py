@@ -19,7 +19,7 @@ from copyhold.manager.client.planner.plan_report import (
     is_unchanged,
 )
 from copyhold.manager.common.frontends import plain
-from copyhold.policy.wording.causes import located
+from copyhold.policy.wording.causes import with_place
 from copyhold.policy.wording.lists import counted, some
 
 STATES = {PlanState.DELETING: "deleting", PlanState.CORDONED: "cordoned", PlanState.HELD: "blocked"}
@@ -81,7 +81,7 @@ def parent_lines(report: PlanReport, *, offline: bool, verbose: bool) -> Iterato
 def _failure_lines(report: PlanReport, *, verbose: bool) -> Iterator[PlanLine]:
     places: dict[str, list[str]] = {}  # by message
     for failure in report.problems:
-        message = f"{located(failure.source, str(failure.problem))} ({failure.problem.reason})"
+        message = f"{with_place(failure.source, str(failure.problem))} ({failure.problem.reason})"
         places.setdefault(message, []).append(failure.subject)
     for message, subjects in places.items():
         if verbose or len(subjects) < MIN_GROUP:
