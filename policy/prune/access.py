@@ -1,4 +1,9 @@
-"""Decides whose access ends in a binding that a reconcile could neither remove nor apply, and describes the access that waits."""
+"""Decides whose access ends in a binding that a reconcile could neither remove nor apply, and describes the access that waits.
+
+A user removes Alice from a RoleBinding, but the apply fails, or the removal of the binding waits. Alice is then *withdrawn*, and
+still has access. Copyhold removes her from the live binding alone, unless the cause is one for which her access must wait.
+The condition RevocationPending reports the access that waits.
+"""
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
@@ -87,7 +92,7 @@ class AccessRule:
     replacements: Replacements
     now: datetime
     has_left: Callable[[Record], bool]  # whether the namespace or Tenant of a target is no longer selected
-    why_reserved: Callable[[Record], str] = lambda _record: ""  # `Reservations.why_waiting`
+    why_reserved: Callable[[Record], str] = lambda _record: ""  # why a removal in a reserved namespace needs a confirmation
 
     @cached_property
     def _groups(self) -> SpecGroups:
@@ -106,7 +111,7 @@ class AccessRule:
         return record.policy.deletion is Deletion.REMOVE and not orphans_all(self.inventory.parent)
 
     def judge(self, unfinished: Unfinished, subjects: Subjects) -> Verdict:
-        """Divide the withdrawn people of a binding that the rule `concerns`."""
+        """Decide which withdrawn people lose their access now, in a binding that the rule `concerns`."""
         decision, cause = unfinished
         record = self.inventory.records.get(decision.key)
         wanted = names_in(decision.item.desired) | decision.item.named if decision.item.known else frozenset()
@@ -114,12 +119,15 @@ class AccessRule:
         if record is None:
             return Verdict()
 
+        # If the subjects may be another client's, only the people whom the parent has applied (`record.people`) are withdrawn.
         condition_is_false = decision.item.condition is False
         client_controls_subjects = condition_is_false and subjects.owned_by_client and not decision.forces
         if record.people is not None and (condition_is_false or subjects.owned_by_client):
             withdrawn = granted_people(record, withdrawn)
         elif client_controls_subjects:
             return Verdict()
+
+        # A new role needs a new binding. Until that exists, everyone in the old one keeps the previous role.
         changes_role = _changes_role(decision, subjects)
         if changes_role and cause == Reason.TERMINATING:  # a finalizer delays the replacement
             return Verdict(granted_people(record, subjects.people) if subjects.owned_by_client else subjects.people)
@@ -128,21 +136,26 @@ class AccessRule:
         elif changes_role and not (condition_is_false or subjects.owned_by_client):
             staying = subjects.people - withdrawn
             return Verdict(withdrawn, Revocation(staying, cause, _OLD_ROLE) if staying else None)
-        return self._divide(unfinished, record, withdrawn, owned_by_client=subjects.owned_by_client) if withdrawn else Verdict()
+
+        if not withdrawn:
+            return Verdict()
+        return self._divide(unfinished, record, withdrawn, owned_by_client=subjects.owned_by_client)
 
     def _divide(self, unfinished: Unfinished, record: Record, withdrawn: frozenset[Person], *, owned_by_client: bool) -> Verdict:
+        """Divide the withdrawn people into those who lose their access now, and those who wait. The first cause decides."""
         decision, cause = unfinished
         if decision.item.condition is False and record.people is None:
             return Verdict(waiting=Revocation(withdrawn, Reason.CONDITION_NOT_MET, _UNMET))
+
+        # It may be unclear whether the parent wants to end this access at all.
         if decision.item.desired is None and decision.key in self.inventory.unmatched:
             cause = Reason.ORPHAN_UNMATCHED
         if not decision.item.known and cause not in _WAITS:
             cause = Reason.UNRESOLVED
-        if cause == Reason.PRUNE_BLOCKED:
+
+        if cause == Reason.PRUNE_BLOCKED:  # the delete budget delays access only in a deselected namespace
             if self._groups.is_deselected(record, self.has_left):
-                can_end = record.people is not None or not owned_by_client
-                leavers = frozenset(person for person in withdrawn if can_end and not self._groups.may_name(person.name))
-                return Verdict(leavers, Revocation(withdrawn - leavers, cause, _WAITS[cause]) if withdrawn - leavers else None)
+                return self._divide_deselected(record, withdrawn, cause, owned_by_client=owned_by_client)
         elif cause in _WAITS:
             return Verdict(waiting=Revocation(withdrawn, cause, _WAITS[cause]))
         if decision.item.desired is None and (why := self.why_reserved(record)):
@@ -153,11 +166,22 @@ class AccessRule:
         if cause == Reason.HANDOVER_PENDING and self._is_new_transfer(record):
             return Verdict(waiting=Revocation(withdrawn, cause, f"another parent has {SHORT_WAIT:.0f} s to take it over"))
 
+        # The access ends now, except for the people whose new binding is not applied yet.
         replaced = frozenset(person for person in withdrawn if self.replacements.of(record, person))
         message = "the binding that replaces it is not applied: correct the cause in the condition Ready, or remove that binding"
         return Verdict(withdrawn - replaced, Revocation(replaced, Reason.REPLACEMENT_PENDING, message) if replaced else None)
 
+    def _divide_deselected(
+        self, record: Record, withdrawn: frozenset[Person], cause: Reason, *, owned_by_client: bool
+    ) -> Verdict:
+        """The selector may be a mistake, so only the people whom no group of the spec names any more lose their access."""
+        can_end = record.people is not None or not owned_by_client
+        ending = frozenset(person for person in withdrawn if can_end and not self._groups.may_name(person.name))
+        waiting = withdrawn - ending
+        return Verdict(ending, Revocation(waiting, cause, _WAITS[cause]) if waiting else None)
+
     def _is_new_transfer(self, record: Record) -> bool:
+        """Whether the binding has waited for another parent for less than `SHORT_WAIT`."""
         change = withdrawal(record)
         if change is None or not change.transfer_since:
             return False

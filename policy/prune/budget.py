@@ -1,4 +1,9 @@
-"""The delete budget: how many of a parent's targets may be pruned within an hour without a user's confirmation."""
+"""The delete budget: how many of a parent's targets may be pruned within an hour without a user's confirmation.
+
+A mistake in a selector can withdraw all targets at once. The budget then blocks the removals, and the status shows a digest of
+them. A user confirms exactly these removals by setting the annotation `copyhold.dev/confirm-prune` to that digest.
+`within_budget` is the entry point. It calls `limit`, which selects the removals that count, and `budget` does the arithmetic.
+"""
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import field, replace
@@ -53,7 +58,7 @@ def with_removals(recent: Sequence[Pruned], count: int, now: float, data: int = 
 
 @value_class
 class BudgetVerdict:
-    """Whether the removals are allowed, and the digest that confirms them."""
+    """Whether the removals are allowed, and the digest that confirms them. The digest is "" if they need no confirmation."""
 
     allowed: bool
     digest: str = ""
@@ -86,30 +91,31 @@ def limit(
     A confirmation is stored in its records. It therefore lasts until its last removal is done, even if that takes several
     reconciles, and if the user confirms further removals meanwhile. Removing the annotation withdraws it.
     """
+    # 1. Set aside the removals that are confirmed already, and those that do not count.
     has_confirmation = confirmed != expired and bool(confirmed)
     recorded = {decision.key: decision.item.record for decision in plan.removals if decision.item.record is not None}
     confirmed_keys = {key for key, record in recorded.items() if has_confirmation and _is_confirmed_by(record, confirmed)}
-    exempt = (
-        record for record in recorded.values() if is_harmless(record) or (revokes_people(record) and not is_deselected(record))
-    )
-    harmless = {record.key for record in exempt if not is_blocked(record)}
-    removals = [decision for decision in plan.removals if decision.key not in confirmed_keys and decision.key not in harmless]
-    plan = plan.having(_confirmed(decision) if decision.key in confirmed_keys else decision for decision in plan.decisions)
+    exempt_keys = {record.key for record in recorded.values() if _is_exempt(record, is_deselected)}
+    removals = [decision for decision in plan.removals if decision.key not in confirmed_keys and decision.key not in exempt_keys]
+    plan = plan.having(_confirm(decision) if decision.key in confirmed_keys else decision for decision in plan.decisions)
 
+    # 2. Count the parent's targets, and those that may contain data.
     existing = {tally: count for tally, count in indexed(records).counts.items() if tally.exists}
     total = sum(existing.values())
     data = sum(count for tally, count in existing.items() if tally.generated or not is_stateless(tally.key))
 
     def judge(planned: Sequence[Decision], allowed: Sequence[Decision]) -> BudgetVerdict:
-        """An allowed removal counts as done. It must not count twice: as a recent removal, and in the total."""
-        done = Pruned(now, sum(not is_withdrawn_by_team(each.item.record) for each in allowed), sum(map(deletes_data, allowed)))
+        """Check the `planned` removals. The `allowed` ones count as done: as recent removals, and no longer in the total."""
+        count = sum(not is_withdrawn_by_team(removal.item.record) for removal in allowed)
+        done = Pruned(now, count, sum(map(deletes_data, allowed)))
         check = partial(budget, confirmed=confirmed, now=now, expired=expired, command=command)
         return check(planned, total=total - done.count, data=data - done.data, recent=(*recent, done))
 
+    # 3. Judge. The removals that teams have caused by changes in their own namespaces must not block the others.
     allowed = [decision for decision in plan.removals if decision.key in confirmed_keys]
     of_teams = [decision for decision in removals if is_withdrawn_by_team(decision.item.record)]
     others = [decision for decision in removals if not is_withdrawn_by_team(decision.item.record)]
-    if of_teams and not judge(others, allowed).digest:  # the removals that teams have caused must not block the others
+    if of_teams and not judge(others, allowed).digest:  # the others alone need no confirmation
         allowed += others
         removals = of_teams
     verdict = judge(removals, allowed)
@@ -118,11 +124,17 @@ def limit(
     return _with_verdict(plan, removals, recorded, verdict)
 
 
+def _is_exempt(record: Record, is_deselected: Callable[[Record], bool]) -> bool:
+    """Whether a removal does not count: it loses nothing, or it ends the access of people. Once blocked, it always counts."""
+    is_free = is_harmless(record) or (revokes_people(record) and not is_deselected(record))
+    return is_free and not is_blocked(record)
+
+
 def _is_confirmed_by(record: Record, confirmed: str) -> bool:
     return record.removal_digest == confirmed or is_confirmed(record, Reason.PRUNE_BLOCKED)
 
 
-def _confirmed(decision: Decision) -> Decision:
+def _confirm(decision: Decision) -> Decision:
     record = decision.item.record
     return decision if record is None else with_record(decision, confirm(record, Reason.PRUNE_BLOCKED))
 
@@ -131,7 +143,7 @@ def _with_verdict(
     plan: Plan, removals: Sequence[Decision], recorded: Mapping[Key, Record], verdict: BudgetVerdict
 ) -> LimitedPlan:
     """Store the digest in the records of these removals, and block them unless they are confirmed."""
-    marked = {decision.key: _marked(recorded[decision.key], verdict) for decision in removals}
+    marked = {decision.key: _with_digest(recorded[decision.key], verdict) for decision in removals}
     changed = [with_record(decision, marked[decision.key]) for decision in removals]
     if not verdict.allowed:
         changed = list(block_prunes(changed, verdict.message))
@@ -140,7 +152,8 @@ def _with_verdict(
     return LimitedPlan(replace(plan, decisions=in_apply_order((*others, *changed))), verdict.message, marked)
 
 
-def _marked(record: Record, verdict: BudgetVerdict) -> Record:
+def _with_digest(record: Record, verdict: BudgetVerdict) -> Record:
+    """The record with the digest of the verdict. It drops an earlier confirmation, and is confirmed if the verdict allows."""
     change = record.change and record.change._replace(confirmed="")
     record = replace(record, seen=RemovalDigest(verdict.digest), change=change)
     return confirm(record, Reason.PRUNE_BLOCKED) if verdict.allowed else record
@@ -167,17 +180,18 @@ def budget(
     left to remove. The digest depends on it, because released objects keep their UIDs and may be adopted and released again.
     """
     recent = [entry for entry in recent if now - entry.at < WINDOW]
-    of_all = _excess(len(removals), total, sum(entry.count for entry in recent), "targets would be removed")
+    all_excess = _excess(len(removals), total, sum(entry.count for entry in recent), "targets would be removed")
     deletions = sum(map(deletes_data, removals))
-    of_data = _excess(deletions, data, sum(entry.data for entry in recent), "targets that may contain data would be deleted")
-    if not (of_all or of_data) and not any(is_blocked(removal.item.record) for removal in removals):
+    data_excess = _excess(deletions, data, sum(entry.data for entry in recent), "targets that may contain data would be deleted")
+    if not (all_excess or data_excess) and not any(is_blocked(removal.item.record) for removal in removals):
         return BudgetVerdict(True)
 
-    digest = digest_of([*sorted(_identity(decision) for decision in removals), *([expired] if expired else [])])
+    identities = sorted(_identity(decision) for decision in removals)
+    digest = digest_of([*identities, expired] if expired else identities)
     if confirmed == digest:
         return BudgetVerdict(True, digest)
 
-    why = of_all or of_data
+    why = all_excess or data_excess
     if not why:
         why = f"{len(removals)} of {total} targets would be removed, including removals that the delete budget blocked earlier"
     if deletions:

@@ -1,4 +1,9 @@
-"""The commands that clean up the targets that a deleted parent could not prune, and their action for each target."""
+"""The commands that clean up the targets that a deleted parent could not prune, and their action for each target.
+
+A parent was deleted, but its ServiceAccount could no longer prune. Its targets stay, and may still be locked by `policy.protect`.
+`copyhold release` finds them by their labels, and unlocks or deletes them. No inventory exists then, so only the metadata counts:
+the holdings in managedFields, and the *origin* annotations, which name each parent and the object itself.
+"""
 
 from collections.abc import Collection, Sequence
 from enum import StrEnum
@@ -76,14 +81,18 @@ def cleanup_of(manifest: Manifest, dead: Collection[str], living: Collection[str
     if any(permit.uid in dead for permit in permit_marks(key, manifest["metadata"])):
         return Cleanup.PERMIT
 
+    # A restore may still bring back a parent of the object. Only the parent that the user has named is known not to return.
     marks = {hold.parent: hold.mark for hold in live.holdings}
     origins = [origin for origin in live.origins if origin.names(key, origin.title, origin.user)]
     is_from_velero = VELERO_LABEL in (manifest["metadata"].get("labels") or {})  # it may have been restored to another namespace
     copied = {origin.parent for origin in live.origins if origin not in origins and not is_from_velero}
-    may_follow = dead if was_restored(manifest) else {*dead, *(origin.parent for origin in origins)} - copied - marks.keys()
-    if any(uid != parent for uid in may_follow):
+    may_return = dead
+    if not was_restored(manifest):  # then a parent without a holding shows a restore, unless its origin is only a copy
+        may_return = {*dead, *(origin.parent for origin in origins)} - copied - marks.keys()
+    if any(uid != parent for uid in may_return):
         return Cleanup.RESTORED
 
+    # Only an object that the named parent has created, and that nothing else keeps, can be deleted.
     created = marks.get(parent) == "created" and all(origin.created for origin in origins if origin.parent == parent)
     retained = live.retention is not Retention.DELETE or any(hold.orphans for hold in live.holdings)
     kept = living or belongs_to_cluster(key) or retained
@@ -91,8 +100,9 @@ def cleanup_of(manifest: Manifest, dead: Collection[str], living: Collection[str
 
 
 def _deletion_of(key: Key, live: Live) -> Cleanup:
-    """No object proves that its data may be deleted: a change to Orphan counts without an apply, and data needs a confirmation.
+    """Delete an object that the parent has created, unless it is guarded or may contain data.
 
+    No object proves that its data may be deleted: a change to Orphan counts without an apply, and data needs a confirmation.
     Template instances have neither, but their Namespaces and CRDs may contain the targets of other parents.
     """
     holdings = live.holdings
@@ -101,6 +111,7 @@ def _deletion_of(key: Key, live: Live) -> Cleanup:
     has_added_values = has_values(key) and any(writer.content for writer in live.writers)
     if has_added_values or has_older_values(key, live):
         return Cleanup.DATA
-    without_groups = {kind.manager_prefix for kind in parents(EVERY) if not kind.traits.has_groups}
-    is_certain = not is_container(key) and all(hold.manager_prefix in without_groups for hold in holdings)
-    return Cleanup.DELETE if is_stateless(key) or is_certain else Cleanup.DATA
+
+    instance_prefixes = {kind.manager_prefix for kind in parents(EVERY) if not kind.traits.has_groups}
+    is_only_of_instances = not is_container(key) and all(hold.manager_prefix in instance_prefixes for hold in holdings)
+    return Cleanup.DELETE if is_stateless(key) or is_only_of_instances else Cleanup.DATA

@@ -1,4 +1,8 @@
-"""Finds out from the policies of a parent whether a deletion needs a confirmation."""
+"""Finds out from the policies of a parent whether a deletion needs a confirmation.
+
+`policy.confirmDeletion` asks for one, and so does data, unless it has `policy.disposable`. A record has the policy of the last
+apply, and the spec may have changed since. If the two differ, the one that asks for a confirmation wins.
+"""
 
 from dataclasses import dataclass
 from datetime import datetime
@@ -32,7 +36,8 @@ class ConfirmSettings:
     def why_needs_confirmation(self, record: Record, now: datetime) -> str:
         """Why the deletion of a target needs a confirmation, or "".
 
-        A group that has ended is not in the spec. The record has its setting, and no other group may prolong the target.
+        A group of the library whose `until` has passed is not in the spec.
+        The record has its setting, and no other group may prolong the target.
         """
         if not self.parent.traits.has_groups:
             return ""
@@ -42,17 +47,25 @@ class ConfirmSettings:
             return ""
         if self.parent.traits.is_resource and has_data(record):
             return _NO_LONGER_DISPOSABLE if record.policy.disposable else _DATA
-        return self._why_in_spec(record) if self._has_confirming_group and not has_ended(record.policy, now) else ""
+        if self._has_confirming_group and not has_ended(record.policy, now):
+            return self._why_in_spec(record)
+        return ""
 
     def is_disposable(self, record: Record) -> bool:
-        """`disposable` counts once it is recorded. Its removal from the group counts at once, as in a cordoned parent."""
+        """Whether the target was applied with `disposable`, and its group still has that field or is removed.
+
+        The removal of the field counts before it is applied, as in a cordoned parent.
+        """
         if not record.policy.disposable:
             return False
         groups = self._groups.of(record)
         return not groups or any(group.policy.disposable for group in groups)
 
     def _why_in_spec(self, record: Record) -> str:
-        """The field counts before it is applied, as in a cordoned parent, or in the edit that also renames the target."""
+        """Why the `confirmDeletion` of a group in the spec concerns this target, or "".
+
+        The field counts before it is applied, as in a cordoned parent, or in the edit that also renames the target.
+        """
         if groups := self._groups.of(record):
             return _OWN_GROUP if any(group.policy.confirm_deletion for group in groups) else ""
         return "it is data of an unknown group, and a group has policy.confirmDeletion" if has_data(record) else ""

@@ -1,4 +1,8 @@
-"""Describes the deletions that the gates delay, and accepts a user's confirmation of them."""
+"""Describes the deletions that the gates delay, and accepts a user's confirmation of them.
+
+A condition of the parent shows a digest of the deletions that wait for one reason. A user confirms exactly these by setting the
+annotation `copyhold.dev/confirm-prune` to that digest. Their records then store the reason, in `change.confirmed`.
+"""
 
 from collections.abc import Iterator
 from dataclasses import replace
@@ -49,6 +53,7 @@ def confirmed_records(parent: Parent, records: RecordIndex) -> dict[Key, Record]
 
 
 def _confirm(waiting: list[Record], reason: Reason, digest: RemovalDigest) -> dict[Key, Record]:
+    """The records that this confirmation changes."""
     confirmed = {}
     for record in waiting:
         change = confirm(record, reason).change
@@ -82,6 +87,7 @@ def delays(parent: Parent, records: RecordIndex) -> Iterator[tuple[Reason, str]]
         yield Reason.REPLACEMENT_PENDING, f"{_keeping_message(kept)}; {remedy}"
     if kept := list(records.with_reason(Reason.KEPT_SINCE_UPGRADE)):
         yield Reason.KEPT_SINCE_UPGRADE, f"kept until the next edit of spec: {some(target_causes(kept))}"
+
     if blocked := list(records.with_reason(Reason.RECREATE_BLOCKED)):
         has_data = any(record.generated or not is_stateless(record.key) for record in blocked)
         names = some(sorted(str(record.key) for record in blocked))
@@ -96,7 +102,7 @@ def unmatched_confirmation(parent: Parent, records: RecordIndex) -> str:
     if not given or not parent.kind.prune_budget or given == parent.status.get("expiredConfirmation"):
         return ""
     waiting = [list(records.with_reason(reason)) for reason in (*_CHECKS, Reason.RECREATE_BLOCKED)]
-    if not any(waiting) or any(given == waiting_digest(parent, each) for each in waiting):
+    if not any(waiting) or any(given == waiting_digest(parent, same_reason) for same_reason in waiting):
         return ""
     if any(record.removal_digest == given for record in records.values()):
         return ""

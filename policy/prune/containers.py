@@ -1,4 +1,9 @@
-"""Determines which objects keep their Namespace or CRD from being deleted. Kubernetes would delete them with it."""
+"""Determines which objects keep their Namespace or CRD from being deleted. Kubernetes would delete them with it.
+
+A parent no longer renders a Namespace, but a PersistentVolumeClaim in it has `deletion: Orphan`. The Namespace must then stay.
+There is one function for each kind of content: a target of the same parent, a target in another parent's inventory, and a live
+object that no checked inventory has. Each returns None if the object may be deleted with its container.
+"""
 
 from collections.abc import Container
 from enum import Enum, auto
@@ -45,11 +50,13 @@ def is_container(key: Key) -> bool:
 def containers_of(key: Key, plural: str) -> list[Key]:
     """The Namespace and the CRD that an object may have."""
     namespaces = [Key(*NAMESPACE, "", key.namespace)] if key.namespace else []
-    return [*namespaces, Key(*CRD, "", f"{plural}.{key.group}")] if "." in key.group else namespaces
+    if "." not in key.group:  # the group of a CRD always has a dot
+        return namespaces
+    return [*namespaces, Key(*CRD, "", f"{plural}.{key.group}")]
 
 
 def is_searched(key: Key) -> bool:
-    """Whether objects of this kind are also found without an inventory."""
+    """Whether the live objects of this kind are searched for contents that no inventory has."""
     return has_values(key) or not (is_stateless(key) or key.group == "events.k8s.io")
 
 
@@ -61,7 +68,7 @@ def why_own_stays(record: Record, decision: Decision | None, leaving: Container[
     """Why a target of the container's own parent stays. `decision` is executed before the deletion of the container."""
     if not _exists(record) or (decision is not None and decision.reason in _DELETED):
         return None
-    if decision is not None and decision.keeps_origin:
+    if decision is not None and decision.keeps_origin:  # it is left behind, because its deletion is not confirmed
         return Stay.RENDERED
     verb = decision.verb if decision else None
     adopted_data = has_data(record) and not (record.created or record.pending)
@@ -100,12 +107,13 @@ def why_unrecorded_stays(key: Key, found: Manifest, container: Key, known: Conta
         return None
     if MANAGED not in labels:
         return Stay.ORPHAN if ORPHANED in labels else None
-    if left_origin(key, live.origins):
+    if left_origin(key, live.origins):  # a deleted parent has left it behind, because its deletion was not confirmed
         return Stay.RENDERED
 
     unknown = [hold for hold in live.holdings if hold.parent not in known]
     if any(hold.orphans for hold in unknown):
         return Stay.ORPHAN
+    # A stateless target of another parent may be deleted with its Namespace, unless that parent is an owner of the library.
     may_follow = container[:2] == NAMESPACE and is_stateless(key) and not any(is_library(hold.manager) for hold in unknown)
     return Stay.RENDERED if unknown and not may_follow else None
 

@@ -1,4 +1,8 @@
-"""The gates that check what a deletion would lose: whether it needs a confirmation, and what the target contains."""
+"""The gates that check what a deletion would lose: whether it needs a confirmation, and what the target contains.
+
+Each gate returns the removal unchanged, or a decision that waits or orphans instead (see `gates.py`). A `_why_` function returns
+the cause for the message, or "" if it has no objection. A *reserved* namespace belongs to the cluster's platform (`--platform`).
+"""
 
 from collections.abc import Sequence
 from dataclasses import replace
@@ -23,8 +27,10 @@ def await_confirmation(removal: Decision, record: Record, evidence: Evidence) ->
     """A deletion waits for a user if a setting or the past of the object requires it. For containers, see `await_contents`."""
     if removal.verb == Verb.ORPHAN or deletes_container(removal):
         return removal
-    is_deleted = removal.verb == Verb.REMOVE
-    why = _why_unconfirmed(removal.item, record, evidence) if is_deleted else evidence.reservations.why_waiting(record)
+    if removal.verb == Verb.REMOVE:
+        why = _why_unconfirmed(removal.item, record, evidence)
+    else:  # only the parent's fields are released
+        why = evidence.reservations.why_waiting(record)
     return await_user(removal, evidence, Reason.CONFIRMATION_PENDING, why) if why else removal
 
 
@@ -54,6 +60,7 @@ def deletes_container(removal: Decision) -> bool:
 
 
 def _why_unconfirmed(item: Item, record: Record, evidence: Evidence) -> str:
+    """Why a deletion still needs a confirmation. One that a user has confirmed for the delete budget needs no second one."""
     if is_confirmed(record, Reason.PRUNE_BLOCKED):
         return ""
     return (
@@ -65,12 +72,15 @@ def _why_unconfirmed(item: Item, record: Record, evidence: Evidence) -> str:
 
 
 def _why_reserved(record: Record, evidence: Evidence) -> str:
-    """A new `--platform` removes namespaces from a scope without any edit of the parent. That alone must not delete data."""
-    world = evidence.tenancy
-    if not (world.reserved_patterns and has_data(record)) or evidence.preset.detected:
+    """Why data in a reserved namespace needs a confirmation. `Reservations` has the rule for a platform that was detected.
+
+    A new `--platform` removes namespaces from a scope without any edit of the parent. That alone must not delete data.
+    """
+    tenancy = evidence.tenancy
+    if not (tenancy.reserved_patterns and has_data(record)) or evidence.preset.detected:
         return ""
     for name in (record.key.namespace, record.unit):
-        if name in world.namespaces and world.preset_reserves(name):
+        if name in tenancy.namespaces and tenancy.preset_reserves(name):
             return f"--platform reserves the namespace {name}"
     is_for_all = text_at(evidence.parent.object, "spec", "scope") == ScopeKind.ALL_NAMESPACES
     if is_for_all and record.unit == SHARED:
@@ -79,7 +89,7 @@ def _why_reserved(record: Record, evidence: Evidence) -> str:
 
 
 def _why_inherited(item: Item, parent: Parent, *, is_disposable: bool) -> str:
-    """The past of an object because of which its deletion needs a confirmation, or ""."""
+    """Why data that is older than this parent needs a confirmation: it was an orphan, or was taken over."""
     live = item.live
     if live is None or not (has_data(item.record) or has_older_values(item.key, live)):
         return ""

@@ -1,4 +1,9 @@
-"""Keeps the garbage collector from deleting a target that must stay, through an owner reference to another target."""
+"""Keeps the garbage collector from deleting a target that must stay, through an owner reference to another target.
+
+A parent renders a database resource and a Secret, and an operator makes the database the owner of the Secret. If the Secret has
+`deletion: Orphan`, the deletion of the database waits, or Kubernetes would delete the Secret too.
+In this file, an *owner* is always the object that an owner reference names.
+"""
 
 from collections.abc import Mapping, Set
 from dataclasses import replace
@@ -32,7 +37,7 @@ def owners_of(found: Manifest, records: Mapping[Key, Record]) -> set[Key]:
     owners = set()
     for reference in metadata.get("ownerReferences") or ():
         group, _ = split_api_version(reference["apiVersion"])
-        for namespace in (metadata.get("namespace", ""), ""):
+        for namespace in (metadata.get("namespace", ""), ""):  # an owner is in the same namespace, or cluster-scoped
             key = Key(group, reference["kind"], namespace, reference["name"])
             if key in records and records[key].uid == reference["uid"]:
                 owners.add(key)
@@ -55,18 +60,27 @@ def dependents_by_owner(staying: Set[Key], owners: Owners) -> dict[Key, set[Key]
 def references_in(
     plan: Plan, records: Mapping[Key, Record], staying: Set[Key], owners: Owners, unread: Set[Key]
 ) -> dict[Key, References]:
-    """The references of each removal. A deletion endangers the `unread` targets in its reach, and an orphan only itself."""
+    """The references of each removal. The owner references of the `unread` targets could not be read.
+
+    A deletion endangers the unread targets of its namespace, or all of them if it is cluster-scoped.
+    An orphan endangers only itself.
+    """
     dependents = dependents_by_owner(staying, owners)
     orphans = {removal.key for removal in plan.removals if removal.verb == Verb.ORPHAN}
-    unread_in = {namespace: key for key in sorted(unread) for namespace in (key.namespace, "")}
+    unread_in: dict[str, Key] = {}  # one unread target for each namespace, and one of any namespace for ""
+    for unread_key in sorted(unread):
+        unread_in[unread_key.namespace] = unread_in[""] = unread_key
 
     def references(removal: Decision) -> References:
         key = removal.key
-        others = (records[owner] for owner in owners.get(key, ()) if owner in records and owner not in orphans)
-        deletable = frozenset(record.uid for record in others if record.created and record.policy.deletion is Deletion.REMOVE)
+        owner_records = (records[owner] for owner in owners.get(key, ()) if owner in records and owner not in orphans)
+        deletable = frozenset(
+            record.uid for record in owner_records if record.created and record.policy.deletion is Deletion.REMOVE
+        )
         if removal.verb == Verb.REMOVE:
             return References(dependents.get(key, frozenset()), deletable, unread_in.get(key.namespace))
-        return References(frozenset(), deletable, key if key in orphans and key in unread else None)
+        is_unread_orphan = key in orphans and key in unread
+        return References(frozenset(), deletable, key if is_unread_orphan else None)
 
     return {removal.key: references(removal) for removal in plan.removals}
 

@@ -58,7 +58,7 @@ class Applies(NamedTuple):
     units: Container[str]  # all units in the parent's scope
     has_left: Callable[[Record], bool]  # whether its namespace or Tenant is no longer served
     postponed: Callable[[Decision], bool]  # whether it waits for a later wave
-    replacements: Replacements
+    replacements: Replacements  # the unapplied bindings that replace a person's access
 
 
 NO_APPLIES = Applies((), has_left=lambda _record: True, postponed=lambda _decision: False, replacements=Replacements())
@@ -75,15 +75,15 @@ class Evidence:
     now: datetime
     tenancy: Tenancy
     settings: ConfirmSettings
-    people: Mapping[Key, frozenset[Person]]  # of the bindings on which no workload depends
+    people: Mapping[Key, frozenset[Person]]  # the users and groups of each binding on which no workload depends
     blocks_namespace: bool  # the parent and its namespace are being deleted
 
     # These are read only for the removals that reach their gate. The gate fails for a removal without an entry.
     claims: Mapping[Key, Sequence[Claim]]
-    contents: Mapping[Key, Sequence[Content]]
+    contents: Mapping[Key, Sequence[Content]]  # what must stay in a Namespace or a CRD
     references: Mapping[Key, References]
-    in_deletable_container: Mapping[Key, bool]
-    preset: Preset
+    in_deletable_container: Mapping[Key, bool]  # whether a parent could delete the Namespace or CRD of an orphan
+    preset: Preset  # the settings for the cluster's platform, such as its reserved namespaces
 
     @property
     def parent(self) -> Parent:

@@ -1,4 +1,8 @@
-"""Ends the targets of a group of the Python library at its `until`. The records have that time, so nothing else is needed."""
+"""Ends the targets of a group of the Python library at its `until`. The records have that time, so nothing else is needed.
+
+A program grants a RoleBinding until noon. Each record stores that time as its *end*, so a later call prunes the binding even if
+it no longer passes the group. The reconciler does not see a group that has ended, so its last policy is copied to the records.
+"""
 
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
@@ -39,7 +43,9 @@ def stated_keys(groups: Iterable[Group]) -> set[Key]:
 def with_ends(records: Mapping[Key, Record], groups: Sequence[Group], now: datetime) -> dict[Key, Record]:
     """The records, each with the `until` of its group. A group that has not ended takes precedence."""
     result = dict(records)
-    for group in sorted(groups, key=lambda group: (not has_ended(group.policy, now), group.policy.deletion is Deletion.ORPHAN)):
+    # The last group wins: one that has not ended over one that has, and then one with Orphan over one with Remove.
+    ordered = sorted(groups, key=lambda group: (not has_ended(group.policy, now), group.policy.deletion is Deletion.ORPHAN))
+    for group in ordered:
         for stated in stated_keys([group]):
             if record := records.get(stated) or records.get(stated._replace(namespace="")):
                 result[record.key] = _with_until(record, group.policy, now)
@@ -49,7 +55,7 @@ def with_ends(records: Mapping[Key, Record], groups: Sequence[Group], now: datet
 
 def never_orphaned(records: Mapping[Key, Record]) -> dict[Key, Record]:
     """The records of the roles and bindings that have an end, with `deletion: Remove`. Nothing would end an orphan."""
-    return {key: _removing(record) for key, record in records.items() if record.policy.until and grants_access(key)}
+    return {key: _with_remove_policy(record) for key, record in records.items() if record.policy.until and grants_access(key)}
 
 
 def revocable(records: Mapping[Key, Record], now: datetime) -> dict[Key, Record]:
@@ -58,22 +64,23 @@ def revocable(records: Mapping[Key, Record], now: datetime) -> dict[Key, Record]
     return {record.key: record for record in ended if record.policy.deletion is Deletion.REMOVE and not has_data(record)}
 
 
-def _removing(record: Record) -> Record:
+def _with_remove_policy(record: Record) -> Record:
     return replace(record, policy=replace(record.policy, deletion=Deletion.REMOVE))
 
 
 def _without_confirmation(record: Record, now: datetime) -> Record:
-    """After its end, only data waits for a confirmation. Any other object may grant access."""
+    """Drop `confirmDeletion` from a target that has ended, because it may grant access. Only data still waits."""
     if not has_ended(record.policy, now) or has_data(record):
         return record
     return replace(record, policy=replace(record.policy, confirm_deletion=False))
 
 
 def _with_until(record: Record, policy: Policy, now: datetime) -> Record:
-    if policy.deletion is Deletion.ORPHAN and has_ended(policy, now):  # the reconciler does not see this group
+    """The record with the `until` of its group. If the group has ended, the record also gets its settings for the deletion."""
+    if policy.deletion is Deletion.ORPHAN and has_ended(policy, now):
         record = record.orphaning()
     elif has_ended(policy, now) and not has_data(record):
-        record = _removing(record)
+        record = _with_remove_policy(record)
     if policy.confirm_deletion and has_ended(policy, now):
         record = replace(record, policy=replace(record.policy, confirm_deletion=True))
     if record.policy.until == policy.until:

@@ -1,4 +1,10 @@
-"""The gates at which a removal waits for another parent that renders the target."""
+"""The gates at which a removal waits for another parent that renders the target.
+
+A user moves a PersistentVolumeClaim from one parent to another. The first parent must not delete it before the second has taken
+it over. Each other parent that may want the target has a `Claim`, and `_max_delay` says how long that claim delays the removal.
+A claim is `named` if that parent certainly wants the target, and is a `tenant`'s if that parent is local.
+It is `permitted` unless a dry run shows that a tenant's parent could not create the object, and None while that has no answer.
+"""
 
 from dataclasses import replace
 from math import inf
@@ -20,7 +26,7 @@ LONG_WAIT = 300.0
 
 
 def ignore_unpermitted(removal: Decision, record: Record, evidence: Evidence) -> Decision:
-    """A tenant's parent that could not create an object does not keep it by sharing it."""
+    """Decide again without the other parents of an object, if all are tenants' parents that could not create it."""
     if removal.verb != Verb.RELEASE or removal.reason != Reason.HELD_BY_ANOTHER:
         return removal
     unpermitted = {claim.parent for claim in evidence.claims[record.key] if not claim.permitted}
@@ -38,6 +44,7 @@ def await_next_parent(removal: Decision, record: Record, evidence: Evidence) -> 
     if not evidence.parent.is_local and any(claim.named and not claim.tenant for claim in claims):
         claims = [claim for claim in claims if not claim.tenant]  # a tenant must not intercept a move within the platform
 
+    # The wait counts from the first time that the removal has found a claim.
     change = withdrawal(record) or PendingChange()
     change = change._replace(transfer_since=change.transfer_since or format_time(evidence.now))
     waited = (evidence.now - parse_time(change.transfer_since)).total_seconds()
@@ -45,12 +52,17 @@ def await_next_parent(removal: Decision, record: Record, evidence: Evidence) -> 
         if waited >= LONG_WAIT and all(claim.by_failed_item for claim in awaited):
             return _leave_to_user(removal, record, evidence, awaited[0])
         return _keep_for_transfer(removal, record, evidence, change, awaited)
+
+    # The time is over. If the namespace's deletion has cut it short, a target that another parent wants is orphaned instead.
     is_wanted = removal.verb == Verb.REMOVE and any(claim.named for claim in claims)
     return without_waiting(removal) if evidence.blocks_namespace and is_wanted else removal
 
 
 def _leave_to_user(removal: Decision, record: Record, evidence: Evidence, claim: Claim) -> Decision:
-    """The failed item may belong to another team, which must not be able to block this parent forever."""
+    """Replace the wait for a failed item by a confirmation.
+
+    That item may belong to another team, which must not be able to block this parent forever.
+    """
     why = f"a failed item of {claim.title} may render it"
     if not evidence.parent.traits.has_groups:  # an instance has no confirmations
         return left_behind(removal, why)
@@ -62,11 +74,13 @@ def _leave_to_user(removal: Decision, record: Record, evidence: Evidence, claim:
 def _keep_for_transfer(
     removal: Decision, record: Record, evidence: Evidence, change: PendingChange, awaited: list[Claim]
 ) -> Decision:
+    """Postpone the removal, and record which parents may take the target over."""
     longest = max(awaited, key=lambda claim: _max_delay(claim, record, evidence))
     seconds = _max_delay(longest, record, evidence)
     if longest.permitted is None and seconds == inf:
         change = change._replace(transfer_since="")  # the other parent's time begins after the outage
     change = change._replace(next_parents=tuple(claim.parent for claim in awaited if claim.permitted))
+
     message = _handover_message(longest, seconds)
     if seconds < inf and removal.verb == Verb.REMOVE and has_data(record) and not evidence.blocks_namespace:
         message += "; after that time, it may be deleted with its data"
@@ -121,6 +135,6 @@ def _may_prolong_access(claim: Claim, record: Record, evidence: Evidence) -> boo
 
 
 def _may_be_data(record: Record, evidence: Evidence) -> bool:
-    """An instance does not record which of its values are generated."""
+    """Whether a target may contain data. An instance does not record which of its values are generated, so all count."""
     is_instance = not evidence.parent.traits.has_groups
     return has_data(record) or (is_instance and has_values(record.key))

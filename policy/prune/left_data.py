@@ -1,4 +1,8 @@
-"""The unconfirmed data that deleted parents have left behind, and which of it a confirmation may delete."""
+"""The unconfirmed data that deleted parents have left behind, and which of it a confirmation may delete.
+
+A deleted parent does not wait for a user. It leaves such an object in the cluster, and notes that in the *origin* annotation,
+which names the parent as `Kind/namespace/name`. `copyhold confirm` can delete the object later.
+"""
 
 from collections.abc import Iterable, Sequence
 
@@ -28,29 +32,32 @@ class LeftObject:
 
 
 def left_object(manifest: Manifest) -> LeftObject | None:
-    """The object, if its guarded origin says that it was left behind, and no other parent has adopted it since."""
+    """The object, if its origin says that it was left behind, and no other parent has adopted it since."""
     live = observe(manifest)
     origin = left_origin(Ref.of(manifest).key, live.origins)
     if origin is None or live.terminating or any(hold.parent != origin.parent for hold in live.holdings):
         return None
-    word, _, place = origin.title.partition("/")
+    kind, _, place = origin.title.partition("/")
     namespace, _, name = place.partition("/")
-    return LeftObject(Parent.named(_KINDS[word], namespace, name, origin.parent), manifest) if word in _KINDS else None
+    return LeftObject(Parent.named(_KINDS[kind], namespace, name, origin.parent), manifest) if kind in _KINDS else None
 
 
 def left_digest(objects: Iterable[LeftObject]) -> str:
     """The digest that confirms the deletion of exactly these objects."""
-    return digest_of(sorted((*each.key, each.manifest["metadata"]["uid"]) for each in objects))
+    return digest_of(sorted((*left.key, left.manifest["metadata"]["uid"]) for left in objects))
 
 
 def deletion_order(objects: Iterable[LeftObject]) -> list[LeftObject]:
-    """Namespaces and CRDs come after their contents."""
-    return sorted(objects, key=lambda each: (is_container(each.key), each.key))
+    """Sort the objects so that Namespaces and CRDs come after their contents."""
+    return sorted(objects, key=lambda left: (is_container(left.key), left.key))
 
 
 def kept_containers(objects: Sequence[LeftObject], contents: Iterable[tuple[Key, Manifest]]) -> dict[Key, list[Key]]:
-    """The Namespaces and CRDs among the objects that contain an orphan, or data of another parent, with these contents."""
-    confirmed = {each.key for each in objects}
+    """The Namespaces and CRDs that must stay, each with the orphans and the data of other parents in it.
+
+    `contents` pairs each container among the objects with each live object in it.
+    """
+    confirmed = {left.key for left in objects}
     kept: dict[Key, list[Key]] = {}
     for container, found in contents:
         key = Ref.of(found).key

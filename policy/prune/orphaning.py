@@ -1,4 +1,9 @@
-"""Matches a change to `deletion: Orphan` to the records. That writes no target, so it works even for a blocked parent."""
+"""Matches a change to `deletion: Orphan` to the records. That writes no target, so it works even for a blocked parent.
+
+A user sets `deletion: Orphan` in a group and deletes the parent at once, so the records still say Remove. If no rendering shows
+the group of a target, `guess` compares its *mentions*: how clearly the text of a group names the target.
+They are ordered: NONE, POSSIBLE (a template can render anything), PATTERN (the kind and a name that may match), and EXACT.
+"""
 
 from copyhold.apis.intent import Deletion
 from copyhold.apis.kind import Parent
@@ -29,6 +34,7 @@ def guess(orphan: Mention, other: Mention | None, *, failed: bool, left: bool) -
     `orphan` is its mention in the groups with Orphan, and `other` in the other groups, if there are any. `failed` means that the
     groups with Orphan failed to render for its unit. `left` means that its unit has left the scope.
     """
+    # The less a rendering has shown, the weaker a mention may be to keep the target.
     if failed:
         needed = Mention.POSSIBLE
     elif left:
@@ -39,4 +45,5 @@ def guess(orphan: Mention, other: Mention | None, *, failed: bool, left: bool) -
     other_is_clearer = other is Mention.EXACT and orphan < other
     if orphan < needed or other_is_clearer:
         return Deletion.REMOVE
-    return Deletion.ORPHAN if other is None or orphan > max(other, Mention.POSSIBLE) else None
+    orphan_is_clearer = other is None or orphan > max(other, Mention.POSSIBLE)
+    return Deletion.ORPHAN if orphan_is_clearer else None

@@ -1,4 +1,9 @@
-"""The gates that decide whether a target is orphaned, and how."""
+"""The gates that decide whether a target is orphaned, and how. An orphan stays in the cluster without its parent.
+
+The second half of the file has the waits that all gates use. Two parents must not wait: a deleted one does not wait for a user
+(`evidence.leaves_data`), and one whose namespace is being deleted does not wait without a limit (`evidence.blocks_namespace`).
+They orphan the target instead, but still remove a role or a binding.
+"""
 
 from dataclasses import replace
 
@@ -14,7 +19,7 @@ from copyhold.policy.prune.evidence import Evidence
 
 
 def follow_cascade(removal: Decision, record: Record, evidence: Evidence) -> Decision:
-    """`--cascade=orphan` keeps every target that has no end of its own."""
+    """`--cascade=orphan` keeps every target, except one that must end at its `policy.until`."""
     return replace(removal, verb=Verb.ORPHAN) if orphans_all(evidence.parent) and not record.policy.until else removal
 
 
@@ -35,6 +40,7 @@ def label(removal: Decision, record: Record, evidence: Evidence) -> Decision:
     """An object that stays gets a label if a parent could delete it later, because no record will protect it then."""
     if removal.verb == Verb.REMOVE or removal.keeps_origin:
         return removal
+    # Another parent counts as a creator of the data, so it could delete it.
     is_shared_data = has_data(record) and any(hold.mark == "created" for hold in removal.item.managed_by)
     if removal.verb == Verb.ORPHAN:
         needs_label = is_shared_data or evidence.in_deletable_container[record.key]

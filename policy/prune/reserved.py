@@ -1,4 +1,8 @@
-"""Finds the removals that happen only because Copyhold has detected the cluster's platform. No user has asked for them."""
+"""Finds the removals that happen only because Copyhold has detected the cluster's platform. No user has asked for them.
+
+A parent has the scope AllNamespaces, and Copyhold then detects a platform that *reserves* some namespaces for itself. They leave
+the scope, so their targets would be pruned. Such a removal needs a confirmation. A `Preset` has the settings of a platform.
+"""
 
 from dataclasses import dataclass
 from functools import cached_property
@@ -25,8 +29,9 @@ class Reservations:
 
     @cached_property
     def _intent(self) -> Intent | None:
-        """None if detection cannot cause a removal of this parent."""
-        if not (self.preset.detected and self.world.reserved_patterns and self.parent.traits.has_groups) or self.parent.deleting:
+        """The parent's intent, or None if the detection cannot cause one of its removals."""
+        detection_reserves = self.preset.detected and self.world.reserved_patterns
+        if not detection_reserves or not self.parent.traits.has_groups or self.parent.deleting:
             return None
         try:
             intent = self.parent.intent()
@@ -43,10 +48,13 @@ class Reservations:
         intent = self._intent
         if intent is None or is_confirmed(record, Reason.PRUNE_BLOCKED):
             return ""
-        names = sorted({each.unit.namespace for each in producers_of(record, intent) if each.unit})
-        for name in (name for name in names if name in self.world.namespaces and self.world.preset_reserves(name)):
+
+        names = sorted({producer.unit.namespace for producer in producers_of(record, intent) if producer.unit})
+        reserved_names = (name for name in names if name in self.world.namespaces and self.world.preset_reserves(name))
+        for name in reserved_names:
             for group, mentions in zip(intent.groups, self._mentions, strict=True):
+                # A group gets a reserved namespace only by listing its exact name.
                 is_left_out = matches(group, self.world.namespaces[name]) and name not in exact_names(group)
-                if is_left_out and mentions(record.key) > Mention.NONE:
+                if is_left_out and mentions(record.key) > Mention.NONE:  # the group's text may render this target
                     return f"the cluster's platform reserves namespace {name}, and namespaceNames.include does not list that name"
         return ""

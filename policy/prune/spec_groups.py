@@ -1,4 +1,7 @@
-"""Finds the groups of a parent's present spec to which a recorded target may belong, without rendering them."""
+"""Finds the groups of a parent's present spec to which a recorded target may belong, without rendering them.
+
+A *mention* is how clearly the text of a group names a target: EXACT, by a PATTERN that may match, or less.
+"""
 
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -19,7 +22,7 @@ class SpecGroups:
 
     @cached_property
     def all(self) -> tuple[Group, ...]:
-        """There are none if the spec is invalid."""
+        """The groups of the spec. There are none if it is invalid."""
         try:
             return tuple(self.parent.intent().groups)
         except Invalid:  # the status reports it, and the recorded policies still apply
@@ -34,7 +37,7 @@ class SpecGroups:
         if named := [group for group in self.all if record.group_id and group.name == record.group_id]:
             return named
         found = [mentions(record.key) for mentions in self._mentions]
-        clearest = max(Mention.PATTERN, *found) if found else None
+        clearest = max([Mention.PATTERN, *found])  # a weaker mention does not count
         return [group for group, mention in zip(self.all, found, strict=True) if mention == clearest]
 
     @cached_property

@@ -1,4 +1,11 @@
-"""The gates at which a removal waits for its own parent: for its wave, its source or its replacement."""
+"""The gates at which a removal waits for its own parent: for its wave, its source or its replacement.
+
+- Its wave: a rollout removes a target from a few units at a time.
+- Its source: data whose source or Tenant has disappeared stays for `SOURCE_WAIT`, in case that returns.
+- Its replacement: after a rename, the old target stays until the new one is Ready.
+
+`withdrawal(record)` is the pending change of a withdrawn target. Its `number` is that of the plan which withdrew the target.
+"""
 
 from datetime import datetime, timedelta
 
@@ -27,6 +34,7 @@ def start_source_wait(removal: Decision, record: Record, evidence: Evidence) -> 
     has_read_sources = bool(record.basis)
     if not has_read_sources and not lacks_tenant:
         return removal
+
     change = withdrawal(record) or PendingChange()
     # A failed replacement also disappears if its source is deleted, and that source may return too.
     starts_again = record.reason == Reason.REPLACEMENT_PENDING and await_replacement(removal, record, evidence) is removal
@@ -51,6 +59,7 @@ def await_source(removal: Decision, record: Record, evidence: Evidence) -> Decis
 
 
 def _is_intended(record: Record, evidence: Evidence) -> bool:
+    """Whether a user has asked for the removal, so that it need not wait for a source."""
     return evidence.parent.deleting or is_confirmed(record, Reason.PRUNE_BLOCKED) or has_ended(record.policy, evidence.now)
 
 
@@ -84,12 +93,16 @@ def await_replacement(removal: Decision, record: Record, evidence: Evidence, ign
 
 
 def _changed_since(withdrawn: int, record: Record, evidence: Evidence, ignored: Reason | None) -> set[str]:
-    """A target that had already failed and has changed again delays other removals, but not those of roles and bindings."""
+    """The unready targets that have changed in the plan with the number `withdrawn` or later, and may replace this one.
+
+    A target that had already failed and has changed again delays other removals, but not those of roles and bindings.
+    """
     has_present_unit = record.unit in evidence.applies.units  # not if it is shared, or spec.scope has changed
+    units = (record.unit, SHARED) if has_present_unit else evidence.unfinished.keys()
     awaited = set()
-    for unit in (record.unit, SHARED) if has_present_unit else evidence.unfinished:
+    for unit in units:
         for failed, change in evidence.unfinished.get(unit, ()):
-            number = change.since if grants_access(record.key) else change.number
+            number = change.since if grants_access(record.key) else change.number  # its first or its last change
             if number >= withdrawn and failed.reason != ignored and may_replace(failed, record):
                 awaited.add(str(failed.key))
     return awaited

@@ -1,4 +1,8 @@
-"""What a cordoned parent would change, from the decisions that it does not execute."""
+"""What a cordoned parent would change, from the decisions that it does not execute.
+
+A parent with `spec.cordoned` writes no target, but still plans. Each difference between the plan and the cluster is *drift*,
+which the condition `Drifted` and a metric report.
+"""
 
 from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime
@@ -34,7 +38,7 @@ _WORDS = {
 
 
 def difference_of(decision: Decision) -> Difference | None:
-    """None if the parent would leave a rendered target as it is."""
+    """How a rendered target differs from the spec. None if the parent would leave it as it is."""
     if decision.verb == Verb.CREATE:
         return Difference.MISSING
     if decision.reason == Reason.TAKE_OVER or (decision.verb == Verb.ADOPT and not decision.metadata_only):
@@ -51,16 +55,22 @@ class Drift:
     generation: int
     at: datetime
     counts: Mapping[Difference, int]
-    listing: str
+    listing: str  # the differences as a text, or ""
     unknown: str
 
     @classmethod
     def of(cls, generation: int, at: datetime, found: Mapping[Key, Difference], problems: Sequence[Problem]) -> Drift:
-        """It keeps only the first names, because a parent may have 100,000 targets."""
-        keys = {each: sorted(key for key, difference in found.items() if difference is each) for each in Difference}
-        parts = (f"{counted(len(same), 'target')} {_WORDS[each]} ({_names(same)})" for each, same in keys.items() if same)
+        """Sum up the differences. Only the first names are kept, because a parent may have 100,000 targets."""
+        counts = {}
+        parts = []
+        for difference in Difference:
+            keys = sorted(key for key, actual in found.items() if actual is difference)
+            if keys:
+                parts.append(f"{counted(len(keys), 'target')} {_WORDS[difference]} ({_names(keys)})")
+            if keys or not problems:  # an incomplete comparison cannot prove a count of zero
+                counts[difference] = len(keys)
+
         unknown = f"not all targets could be compared: {problems[0]}" if problems else ""
-        counts = {each: len(same) for each, same in keys.items() if same or not problems}
         return cls(generation, at, counts, ", ".join(parts), unknown)
 
     def is_due(self, generation: int, now: datetime, resync: float) -> bool:

@@ -26,8 +26,8 @@ class Failure(NamedTuple):
 
     @classmethod
     def of(cls, what: str, reason: str, message: str, remedies: Iterable[str]) -> Failure:
-        """Separate the remedy with which the message was made. A message that was cut or replaced has none."""
-        remedy = max((each for each in remedies if each and message.endswith(each)), key=len, default="")
+        """Split a message into its cause and the longest of the `remedies` that ends it. A message that was cut has none."""
+        remedy = max((text for text in remedies if text and message.endswith(text)), key=len, default="")
         return cls(what, reason, message.removesuffix(remedy).rstrip(":;, ") if remedy else message, remedy)
 
     @property
@@ -53,7 +53,7 @@ class RenderingFailure(NamedTuple):
 def failures_in(status: Manifest, *, confirmations: bool = False) -> tuple[Failure, ...]:
     """The entries for the condition Ready, or those for PruneBlocked."""
     entries = (Failure(*(str(entry.get(name, "")) for name in Failure._fields)) for entry in status.get(FIELD) or ())
-    return tuple(each for each in entries if (each.reason in NEED_CONFIRMATION) == confirmations)
+    return tuple(failure for failure in entries if (failure.reason in NEED_CONFIRMATION) == confirmations)
 
 
 def of_targets(
@@ -62,6 +62,7 @@ def of_targets(
     """One failure for each cause, with the message of its first target. `what` has `{}` in place of the targets.
 
     The inventory stores no remedies, so after a restart they are the `known` ones of the last status.
+    `advise` supplies the remedy for a message that has none.
     """
     ordered = sorted(records, key=lambda record: record.key)
     causes = [(f"{record.reason}: {own_message(record)}", record.ref.namespace) for record in ordered]
@@ -74,14 +75,17 @@ def of_targets(
 def of_rendering(failures: Iterable[RenderingFailure], noun: str) -> Iterator[Failure]:
     """One failure for each cause, with the message of its first unit or item. `noun` is `namespace` or `tenant`."""
     ordered = sorted(failures)
-    for found in by_cause(ordered, [(each.message, each.unit) for each in ordered], noun).values():
+    for found in by_cause(ordered, [(failure.message, failure.unit) for failure in ordered], noun).values():
         first = found[0]
         yield Failure.of(f"Failed to render{_subjects(found, noun)}", first.reason, first.message, (first.remedy,))
 
 
 def _subjects(found: Sequence[RenderingFailure], noun: str) -> str:
-    names = sorted({each.subject for each in found} - {""})
+    """The end of the headline, such as " for namespaces a, b". Items are listed without a noun."""
+    names = sorted({failure.subject for failure in found} - {""})
     if not names:
         return ""
-    word = "" if found[0].subject != found[0].unit else f"{noun}s " if names[1:] else f"{noun} "
-    return f" for {word}{some(names)}"
+    are_items = found[0].subject != found[0].unit
+    if are_items:
+        return f" for {some(names)}"
+    return f" for {noun}s {some(names)}" if len(names) > 1 else f" for {noun} {some(names)}"

@@ -1,4 +1,7 @@
-"""The messages about targets and sources that the controller may not watch."""
+"""The messages about targets and sources that the controller may not watch.
+
+Without a watch, a change is noticed only at the next resync. `argument` is the parent as `copyhold rbac` takes it.
+"""
 
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
@@ -15,7 +18,7 @@ class PolledSource(NamedTuple):
 
     title: str
     is_secret: bool
-    is_named: bool
+    is_named: bool  # the spec names it, instead of selecting it by labels
 
 
 def describe_targets(plurals: Sequence[str], argument: str) -> Iterator[str]:

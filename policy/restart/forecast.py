@@ -1,4 +1,7 @@
-"""What a plan says about the restarts of one parent."""
+"""What `copyhold plan` says about the restarts of one parent.
+
+With `policy.restart`, new data in a Secret or ConfigMap restarts the workloads that use it, if they have the restart label.
+"""
 
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
@@ -15,12 +18,12 @@ class Use(NamedTuple):
 
     workload: Manifest
     target: Desired
-    has_new_data: bool
+    has_new_data: bool  # the plan changes the data of the target
 
 
 def restart_note(uses: Sequence[Use], *, has_new_data: bool, is_complete: bool) -> str:
     """How many workloads the plan restarts, or else how many a later change would."""
-    keys = {Ref.of(each.workload).key for each in uses if is_labelled(each.workload) and each.has_new_data == has_new_data}
+    keys = {Ref.of(use.workload).key for use in uses if is_labelled(use.workload) and use.has_new_data == has_new_data}
     count = f"{'' if is_complete else 'at least '}{counted(len(keys), 'workload')}"
     where = f" in {counted(len({key.namespace for key in keys}), 'namespace')}" if keys else ""
     return f"the new data restarts {count}{where}" if has_new_data else f"a later change of the data restarts {count}{where}"
@@ -28,7 +31,7 @@ def restart_note(uses: Sequence[Use], *, has_new_data: bool, is_complete: bool) 
 
 def unlabelled_warnings(uses: Sequence[Use]) -> Iterator[str]:
     """Name the workloads that keep the old data."""
-    found = {Ref.of(each.workload).key: each.workload for each in uses if not is_labelled(each.workload)}
+    found = {Ref.of(use.workload).key: use.workload for use in uses if not is_labelled(use.workload)}
     if found:
         names = some([f"{key.kind} {key.namespace}/{key.name}" for key in sorted(found)], 10)
         labelling = command("label --overwrite", found[min(found)], SELECTOR)
@@ -36,9 +39,9 @@ def unlabelled_warnings(uses: Sequence[Use]) -> Iterator[str]:
 
 
 def awaited(uses: Sequence[Use]) -> list[Use]:
-    """Those whose failure halts a rollout."""
-    running = (each for each in uses if is_labelled(each.workload) and runs_pods(each.workload))
-    return [each for each in running if each.target.policy.wait and each.target.policy.rollout is Pace.WAVES]
+    """The uses whose workload a rollout waits for, so that its failure halts the rollout."""
+    running = (use for use in uses if is_labelled(use.workload) and runs_pods(use.workload))
+    return [use for use in running if use.target.policy.wait and use.target.policy.rollout is Pace.WAVES]
 
 
 def rollout_warnings(targets: Sequence[Desired], uses: Sequence[Use], canaries: frozenset[str] | None) -> Iterator[str]:
@@ -47,6 +50,6 @@ def rollout_warnings(targets: Sequence[Desired], uses: Sequence[Use], canaries: 
         yield "with policy.rollout: Immediate, bad data restarts the workloads of all namespaces at once: remove that field"
     elif not any(target.policy.wait for target in targets):
         yield "no failed restart can halt the rollout: set policy.wait: true in a group for the canary namespaces"
-    elif canaries is not None and not any(each.target.unit in canaries for each in awaited(uses)):
+    elif canaries is not None and not any(use.target.unit in canaries for use in awaited(uses)):
         places = f" in {some(sorted(canaries))}" if canaries else ""
         yield f"the canary has no workload to test new data: give a running workload{places} that uses it the label {SELECTOR}"

@@ -1,4 +1,10 @@
-"""Advances the state of a target's restart, and decides what its record reports in each state."""
+"""Advances the state of a target's restart, and decides what its record reports in each state.
+
+With `policy.restart`, new data in a Secret or ConfigMap restarts the workloads that use it, its *users*. The restart is DUE until
+all are patched, AWAITED while `policy.wait` checks their health, HELD while one keeps its old Pods, and then DONE.
+The *witnesses* are the number of workloads that began to run the new data. If fewer run it later, the data is not tested,
+and the next wave of a rollout must not start.
+"""
 
 from collections.abc import Sequence
 from dataclasses import replace
@@ -16,6 +22,7 @@ from copyhold.policy.state.records import failed
 from copyhold.policy.wording.lists import some
 
 _REPORTED = (Reason.PROGRESSING, Reason.UNHEALTHY, Reason.RESTART_PENDING)
+"""The reasons with which a record reports an unfinished restart."""
 
 _UNKNOWN = "0" * 16
 """A digest that matches no data and no manifest."""
@@ -31,7 +38,7 @@ def restart_of(record: Record | None) -> Restart:
 
 
 @lru_cache(256)
-def _recorded(restart: Restart) -> Restart | None:
+def _record_value(restart: Restart) -> Restart | None:
     """The value of `Record.restart`. The copies of one source share it."""
     return None if restart == _NO_RESTART else restart
 
@@ -58,51 +65,70 @@ def before_apply(desired: Desired, record: Record | None) -> Record | None:
 
 
 def with_restart(desired: Desired, before: Record | None, record: Record, version: str) -> Record:
-    """The record after an apply or a skip. Until its workloads are read again, it reports what it did `before`."""
+    """The record after an apply or a skip. Until its workloads are read again, it reports what it did `before`.
+
+    `before` is the previous record, and `version` the resourceVersion of the live target.
+    """
     if not desired.policy.restart:
         return replace(record, restart=None)
     restart = restart_of(before)
-    if record.reason is Reason.SUCCEEDED and record.payload == desired.digest and version:
+    is_applied = record.reason is Reason.SUCCEEDED and record.payload == desired.digest
+    if is_applied and version:
         if causes_restart(desired, before):
-            unproven = restart.witnesses if before is not None and not before.ok else None  # or a second bad value would pass
-            due = replace(record, restart=Restart(data_digest(desired), Stage.DUE, version, unproven))
+            # After a failed restart, the new data needs as many witnesses. Otherwise a second bad value would pass.
+            witnesses = restart.witnesses if before is not None and not before.ok else None
+            due = replace(record, restart=Restart(data_digest(desired), Stage.DUE, version, witnesses))
             return unfinished(due, "its workloads are not restarted yet", waits=desired.policy.wait)
         restart = restart._replace(digest=data_digest(desired))
 
-    if before is not None and record.ok and restart.stage is not Stage.DONE and before.reason in _REPORTED:
+    is_restarting = record.ok and restart.stage is not Stage.DONE
+    if is_restarting and before is not None and before.reason in _REPORTED:
         return replace(record, restart=restart, ok=before.ok, reason=before.reason, message=before.message)
-    recorded = _recorded(restart)
+    recorded = _record_value(restart)
     return record if record.restart == recorded else replace(record, restart=recorded)
 
 
 def unfinished(record: Record, message: str, *, waits: bool) -> Record:
-    """Without `policy.wait`, the target stays Ready, so that no team can stop the other namespaces."""
+    """The record of a target whose restart is not done.
+
+    Without `policy.wait`, the target stays Ready, so that no team can stop the other namespaces.
+    """
     reason = Reason.PROGRESSING if waits else Reason.RESTART_PENDING
     return replace(failed(record, reason, message), ok=not waits)
 
 
 def after_restart(record: Record, users: Sequence[Manifest], *, waits: bool, is_in_wave: bool, others_wait: bool) -> Record:
-    """The record of an applied target whose labelled `users` are all patched. Their health counts until their wave has passed."""
+    """The record of an applied target whose labelled `users` are all patched. Their health counts until their wave has passed.
+
+    `waits` is `policy.wait`. `is_in_wave` means that its unit is in the current wave, and `others_wait` that more waves follow.
+    """
     restart = restart_of(record)
     testing = sum(tests_data(workload, record.key, restart.version) for workload in users)
     witnesses = max(testing if restart.stage is Stage.DUE else 0, restart.witnesses or 0)
     awaited = replace(record, restart=restart._replace(stage=Stage.AWAITED, witnesses=witnesses))
 
+    # A workload is not ready. An unhealthy one is reported before one that is only progressing.
     if waits and (unready := _unready_workloads(users)):
         workload, health = min(unready, key=lambda pair: pair[1].reason is not Reason.UNHEALTHY)
         others = f" ({len(unready) - 1} more of its workloads are not ready)" if unready[1:] else ""
         cause = _cause(workload, health, record.key)
         return failed(awaited, health.reason, with_remedy(cause + others, remedy_of(cause) + others))
-    if waits and is_in_wave and others_wait and testing < witnesses:  # its team may have reacted to a failure
+
+    # All are ready, but fewer run the new data than before. Their team may have reacted to a failure.
+    next_wave_depends_on_it = waits and is_in_wave and others_wait
+    if next_wave_depends_on_it and testing < witnesses:
         cause = f"{witnesses - testing} of its restarted workloads were rolled back, paused, scaled to zero or removed"
         return unfinished(
             awaited, advised(f"{cause}, so the new data is not tested", "revert it, or start them again"), waits=True
         )
 
+    # The restart is over, unless its wave still checks the workloads.
     held = list(filter(None, map(why_held, users)))
-    if not (waits and is_in_wave and users):
-        awaited = replace(record, restart=_recorded(Restart(restart.digest, Stage.HELD if held else Stage.DONE)))
-    return unfinished(awaited, f"old Pods remain: {some(held)}", waits=False) if held else awaited
+    stays_awaited = waits and is_in_wave and users
+    result = awaited
+    if not stays_awaited:
+        result = replace(record, restart=_record_value(Restart(restart.digest, Stage.HELD if held else Stage.DONE)))
+    return unfinished(result, f"old Pods remain: {some(held)}", waits=False) if held else result
 
 
 def _unready_workloads(users: Sequence[Manifest]) -> list[tuple[Manifest, Health]]:

@@ -1,4 +1,7 @@
-"""Which workloads use a Secret or ConfigMap, how they are restarted, and why one may keep its old Pods."""
+"""Which workloads use a Secret or ConfigMap, how they are restarted, and why one may keep its old Pods.
+
+A restart patches an annotation of the Pod template with the resourceVersion of the target, so Kubernetes replaces the Pods.
+"""
 
 from collections.abc import Iterator, Mapping
 from typing import Any
@@ -17,6 +20,7 @@ RESTARTER = "copyhold-restarter"
 
 _LONGEST_NAME = 63
 _REFERENCES = {"Secret": ("secret", "secretRef", "secretKeyRef"), "ConfigMap": ("configMap", "configMapRef", "configMapKeyRef")}
+"""The fields with which a Pod refers to each kind: in a volume, in `envFrom`, and in `env`."""
 
 
 def is_labelled(workload: Manifest) -> bool:
@@ -27,22 +31,25 @@ def is_labelled(workload: Manifest) -> bool:
 def uses(workload: Manifest, target: Key) -> bool:
     """Whether the Pods read the target through a volume or a variable. A pull secret needs no restart."""
     pod = at(workload, ("spec", "template", "spec")) or {}
-    return not text_at(workload, "metadata", "deletionTimestamp") and target.name in _names(pod, *_REFERENCES[target.kind])
+    is_deleted = text_at(workload, "metadata", "deletionTimestamp")
+    return not is_deleted and target.name in _referenced_names(pod, *_REFERENCES[target.kind])
 
 
-def _names(pod: Manifest, source: str, whole: str, single: str) -> Iterator[str]:
+def _referenced_names(pod: Manifest, volume_field: str, env_from_field: str, env_field: str) -> Iterator[str]:
     for volume in pod.get("volumes") or ():
-        yield text_at(volume, source, "secretName") or text_at(volume, source, "name")
-        yield from (text_at(each, source, "name") for each in at(volume, ("projected", "sources")) or ())
+        yield text_at(volume, volume_field, "secretName") or text_at(volume, volume_field, "name")
+        yield from (text_at(source, volume_field, "name") for source in at(volume, ("projected", "sources")) or ())
     for container in (*(pod.get("initContainers") or ()), *(pod.get("containers") or ())):
-        yield from (text_at(each, whole, "name") for each in container.get("envFrom") or ())
-        yield from (text_at(each, "valueFrom", single, "name") for each in container.get("env") or ())
+        yield from (text_at(source, env_from_field, "name") for source in container.get("envFrom") or ())
+        yield from (text_at(variable, "valueFrom", env_field, "name") for variable in container.get("env") or ())
 
 
 def annotation_key(target: Key) -> str:
     """The annotation of a Pod template for one target."""
     name = f"{target.kind.lower()}.{target.name}"
-    return RESTART_PREFIX + (name if len(name) <= _LONGEST_NAME else f"{name[: _LONGEST_NAME - 9]}-{digest_of(name)[:8]}")
+    if len(name) > _LONGEST_NAME:
+        name = f"{name[: _LONGEST_NAME - 9]}-{digest_of(name)[:8]}"
+    return RESTART_PREFIX + name
 
 
 def restart_patch(workload: Manifest, versions: Mapping[Key, str]) -> Manifest | None:
@@ -52,7 +59,9 @@ def restart_patch(workload: Manifest, versions: Mapping[Key, str]) -> Manifest |
     """
     present = at(workload, ("spec", "template", "metadata", "annotations")) or {}
     wanted = {annotation_key(target): version for target, version in versions.items() if uses(workload, target)}
-    return None if wanted.items() <= present.items() else {"spec": {"template": {"metadata": {"annotations": wanted}}}}
+    if wanted.items() <= present.items():
+        return None
+    return {"spec": {"template": {"metadata": {"annotations": wanted}}}}
 
 
 def title(workload: Manifest) -> str:

@@ -1,31 +1,26 @@
 """The state machine of `spec.rollout`: when the next wave starts, and when the rollout halts.
 
-`advance` handles health, time and the user's requests. `revision.py` handles a new change. The caller stores the result before
-it writes to a unit that has left `pending`.
+A *wave* is a set of units that get a change together. The waves go through the *stages*, such as the canaries and then the rest.
+A *manual* stage starts only after a user has *promoted* it. A rollout *halts* if too many units fail, until a fix or a resume.
+The units that wait for a wave are `pending`. Those of a wave that has started, but is not applied yet, are `due`.
+`advance` handles health, time and the user's requests, and `revision.py` a new change. The caller stores the result before it
+writes to a unit that has left `pending`.
 """
 
 from collections.abc import Mapping
 from dataclasses import field, replace
 from datetime import datetime, timedelta
-from enum import IntEnum
 
 from copyhold.apis.intent import Rollout
 from copyhold.apis.record import SHARED
 from copyhold.apis.values import value_class
 from copyhold.policy.rollout.progress import EVERY_STAGE, Phase, Progress, Requests, WaitingFor
-from copyhold.policy.rollout.sections import Backlog, Position, Summary, UnitHealth
+from copyhold.policy.rollout.sections import Backlog, Position, Summary
+from copyhold.policy.rollout.unit_failures import Unready, accept_failures, judge_units, time_left
 from copyhold.policy.rollout.waves import Fleet, Units
 
 SETTLE = 15.0
 """Seconds after an apply for which a wave waits for a new status. Many controllers write none if nothing has changed."""
-
-
-class Unready(IntEnum):
-    """The reason why a unit is not Ready. The target with the worst state determines it."""
-
-    NOT_YET = 1  # counts as a failure after the timeout
-    FORBIDDEN = 2  # a failure until the permission is granted, because GitOps tools apply roles and parents in any order
-    FAILED = 3
 
 
 @value_class
@@ -47,19 +42,22 @@ def advance(before: Progress, fleet: Fleet, evidence: Evidence, requests: Reques
 
     If `ends_wave` is true for the result, the caller must read these units again, and repeat the call with the new evidence.
     """
+    # 1. Find the units that have failed.
     present = without_departed_units(before, fleet)
-    health = _judge_units(present, fleet.spec, evidence.unready, now)
+    health = judge_units(present, fleet.spec, evidence.unready, now)
     if before.is_resumed_by(requests.resume):
-        health = _resumed(health, present.failures, now)
+        health = accept_failures(health, present.failures, now)
     elif before.is_lasting:  # a flapping unit must not end the halt
         lasting = present.health.unaccepted - present.health.forbidden
         health = replace(health, failures=health.failures | lasting, forbidden=health.forbidden - lasting)
 
+    # 2. The current wave is applied now. Handle the user's annotations.
     position = replace(present.position, applied_at=present.position.applied_at or now)
     progress = replace(present, health=health, position=position, backlog=_update_overdue(present, fleet))
     progress = _apply_promotion(progress, before, fleet, requests.promote)
     progress = _acknowledge(progress, requests)
 
+    # 3. Halt or go on. The failures that a user has accepted by a resume do not count.
     if len(health.unaccepted) > fleet.spec.max_failures:
         halted = replace(progress, phase=Phase.HALTED, waiting_for="")
         return with_summary(_with_healthy_since(halted, None), fleet)
@@ -93,67 +91,11 @@ def _acknowledge(progress: Progress, requests: Requests) -> Progress:
 
 
 def ends_wave(before: Progress, after: Progress) -> bool:
-    """Whether `advance` has ended a wave. A full promotion needs no evidence."""
+    """Whether `advance` has ended a wave on evidence of health. A full promotion ends it without any."""
     if after.is_fully_promoted and before.pending:
         return False
     completed = after.phase is Phase.COMPLETE and before.phase is not Phase.COMPLETE
     return completed or after.position.wave != before.position.wave
-
-
-def _judge_units(progress: Progress, spec: Rollout, unready: Mapping[str, Unready], now: datetime) -> UnitHealth:
-    """Update the failures. A failed unit stays failed until it is healthy. A newly granted permission restarts the timeout."""
-    if shared := unready.get(SHARED):
-        unready = {**unready, **{unit: max(shared, unready.get(unit, shared)) for unit in progress.position.current}}
-    judged = {unit: unready[unit] for unit in progress.changed.intersection(unready)}
-    forbidden = frozenset(unit for unit, why in judged.items() if why is Unready.FORBIDDEN)
-
-    awaited = {unit: progress.health.unhealthy.get(unit, now) for unit, why in judged.items() if why is Unready.NOT_YET}
-    health = replace(progress.health.with_timers_of(progress.changed - forbidden), unhealthy=awaited)
-    unstable = _unstable(health, progress.position.current, spec, now)
-    recovered = {unit: health.recovered.get(unit, now) for unit in unstable.keys() - judged.keys()}
-    health = replace(health, unstable=unstable, recovered=recovered)
-
-    failed = (progress.failures - progress.health.forbidden) | (health.accepted & unstable.keys())
-    in_time = {unit for unit, seconds in time_left(health, spec, now).items() if seconds > 0} - failed
-    failures = frozenset(judged.keys() - in_time)
-    return replace(
-        health,
-        failures=failures,
-        accepted=health.accepted & failures.union(unstable),
-        forbidden=forbidden,
-        unhealthy={unit: awaited[unit] for unit in in_time},
-    )
-
-
-def _unstable(health: UnitHealth, wave: Units, spec: Rollout, now: datetime) -> dict[str, datetime]:
-    """For each unit without a healthy interval: when it first became unhealthy during its wave."""
-    if not spec.interval:
-        return {}
-    stable = {unit for unit, since in health.recovered.items() if (now - since).total_seconds() >= spec.interval}
-    started = {unit: since for unit, since in health.unhealthy.items() if unit in wave}
-    return started | {unit: since for unit, since in health.unstable.items() if unit not in stable}
-
-
-def time_left(health: UnitHealth, spec: Rollout, now: datetime) -> dict[str, float]:
-    """For each unhealthy unit: the seconds until it fails.
-
-    A crash loop is healthy for moments, which restarts its timer. That extends its timeout by at most one interval.
-    """
-    left = {}
-    for unit, since in health.unhealthy.items():
-        latest = health.unstable.get(unit, since) + timedelta(seconds=spec.interval)
-        left[unit] = spec.timeout - (now - min(since, latest)).total_seconds()
-    return left
-
-
-def _resumed(health: UnitHealth, reported: Units, now: datetime) -> UnitHealth:
-    """Accept the failures, including a crash loop in a healthy moment, and restart the timeouts."""
-    return replace(
-        health,
-        accepted=health.accepted | health.failures | reported.intersection(health.unstable),
-        unhealthy=dict.fromkeys(health.unhealthy, now),
-        unstable=dict.fromkeys(health.unstable, now),
-    )
 
 
 def wave_deadline(progress: Progress, spec: Rollout) -> datetime | None:
@@ -165,8 +107,9 @@ def wave_deadline(progress: Progress, spec: Rollout) -> datetime | None:
 
 
 def _update_overdue(progress: Progress, fleet: Fleet) -> Backlog:
-    """Remove the current wave from the overdue units, and reset `restarts`.
+    """Remove the current wave from the overdue units, and reset the count of restarts if it had one of them.
 
+    A unit is *overdue* if it was still waiting when a newer change restarted the rollout.
     In a promoted stage the count stays, so that a further change of a source cannot interrupt that stage.
     """
     if progress.backlog.overdue.isdisjoint(progress.position.current):
@@ -177,12 +120,13 @@ def _update_overdue(progress: Progress, fleet: Fleet) -> Backlog:
 
 
 def _apply_promotion(progress: Progress, before: Progress, fleet: Fleet, request: str) -> Progress:
+    """Handle a valid promote annotation. It ends the interval, or promotes the next stage, or promotes all stages."""
     if not before.is_promoted_by(request):
         return progress
 
     is_full = request != before.promotion
     ends_interval = not is_full and before.waiting_for == WaitingFor.INTERVAL
-    if ends_interval and before.position.healthy_since:
+    if ends_interval and before.position.healthy_since:  # backdate the start of the interval
         return _with_healthy_since(progress, before.position.healthy_since - timedelta(seconds=fleet.spec.interval))
 
     stage = EVERY_STAGE if is_full else before.summary.next_stage
@@ -199,8 +143,9 @@ def _waiting_for(progress: Progress, fleet: Fleet, evidence: Evidence, requests:
         return None
     if progress.pending and requests.paused:
         return WaitingFor.RESUME
-    if progress.backlog.reverting:
+    if progress.backlog.reverting:  # with `revert: Immediate`, a revert waits for nothing but a pause
         return None
+
     if progress.position.healthy_since is None:
         return WaitingFor.HEALTH
 
@@ -232,13 +177,15 @@ def may_start(progress: Progress, fleet: Fleet, requests: Requests) -> bool:
         return False
 
     wave = _next_units(progress, fleet)
-    to_check = progress.position.earlier - progress.backlog.first
-    if not to_check or wave <= progress.changed | progress.backlog.first:
+    to_check = progress.position.earlier - progress.backlog.first  # they have the previous change, and their health counts
+    if not to_check:
         return True
-    return fleet.rank(wave) < fleet.rank(to_check)
+    reaches_no_new_unit = wave <= progress.changed | progress.backlog.first
+    return reaches_no_new_unit or fleet.rank(wave) < fleet.rank(to_check)  # or the wave is of an earlier stage
 
 
 def _next_units(progress: Progress, fleet: Fleet) -> Units:
+    """The units of the next wave. Those that revert go first, and all at once."""
     backlog = progress.backlog
     return backlog.reverting or next(fleet.waves(backlog.pending, backlog.first, backlog.overdue), frozenset())
 
@@ -309,6 +256,7 @@ def next_wave(progress: Progress, fleet: Fleet) -> Progress:
 
 
 def _complete(progress: Progress) -> Progress:
+    """The progress of a completed rollout. Its groups count as unchanged from now on."""
     return Progress(
         position=Position(wave=progress.position.wave),
         health=replace(progress.health.with_timers_of(()), recovering=frozenset()),
@@ -322,10 +270,11 @@ def with_summary(progress: Progress, fleet: Fleet) -> Progress:
     """The progress with the counts and the stage name that users see."""
     behind = progress.pending.union(progress.failures & fleet.units, progress.due, progress.health.unhealthy)
     reverting = progress.backlog.reverting
+    waves_left = bool(reverting) + fleet.wave_count(progress.pending - reverting, progress.backlog.first)
     summary = Summary(
         total=len(fleet.units),
         updated=len(fleet.units) - len(behind),
-        waves=progress.position.wave + bool(reverting) + fleet.wave_count(progress.pending - reverting, progress.backlog.first),
+        waves=progress.position.wave + waves_left,
         next_stage=_unpromoted_stage(progress, fleet) or fleet.stage_of(progress.pending).name,
     )
     return replace(progress, summary=summary)

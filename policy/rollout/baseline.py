@@ -1,7 +1,9 @@
 """Recognises a revert: the waiting targets of a unit return to their payloads after the last completed rollout.
 
-During a rollout, `Record.baseline` has the digest of that payload. A pruned target has no record, so the status stores a
-*unit baseline* for each unit that loses a target: one digest of all its baselines.
+A rollout from v1 to v2 halts, and a user restores v1. With `revert: Immediate`, the units that have v2 then need not wait.
+The *baseline* of a target is the digest of its payload (its applied manifest) before the rollout, and `Record.baseline` has it.
+A pruned target has no record, so the status stores a *unit baseline* for each unit that loses a target. That is
+`UNIT/BASELINES`: a digest of the unit's name, and one of all its baselines.
 """
 
 from collections.abc import Iterable, Mapping, Set
@@ -14,7 +16,7 @@ from copyhold.policy.record_index import RecordIndex
 from copyhold.policy.ssa.payload import digest_of
 
 UNKNOWN = "-"
-"""The baseline of a target that was recorded, but had no payload from the waves. Nothing returns to it."""
+"""The baseline of a target that was recorded, but was never applied or skips the waves. No payload equals it."""
 
 ABSENT = ""
 """The baseline of a new target, and the wanted payload of a withdrawn one."""
@@ -57,7 +59,7 @@ def is_revert(unit: str, wanted: Mapping[Key, str], records: RecordIndex, unit_b
         elif payload != ABSENT:
             recreated[key] = payload
 
-    if recreated:
+    if recreated:  # targets without a baseline are new, or were pruned; only the unit baseline can tell
         return _unit_baseline(unit, baselines | recreated) in unit_baselines
     return bool(baselines) or unit == SHARED  # a unit that has joined has nothing to return to
 
@@ -81,18 +83,25 @@ def all_revert(
         baselines = _baselines(unit, records)
         after = {**_payloads(unit, records), **wanted.get(unit, {})}
         compared = {key: payload for key, payload in after.items() if payload != ABSENT and baselines.get(key) != UNKNOWN}
-        expected = unit_baselines if _unit_digest(unit) in stored_units else {_unit_baseline(unit, baselines)}
+        has_lost_target = _unit_digest(unit) in stored_units
+        expected = unit_baselines if has_lost_target else {_unit_baseline(unit, baselines)}
         if _unit_baseline(unit, compared) not in expected:
             return False
     return True
 
 
 def _payloads(unit: str, records: RecordIndex) -> dict[Key, str]:
+    """The digests of the applied payloads of a unit's targets that follow the waves."""
     found = (records[key] for key in records.of((unit,)))
-    return {each.key: each.payload for each in found if each.payload and not each.gone and each.policy.rollout is Pace.WAVES}
+    return {
+        record.key: record.payload
+        for record in found
+        if record.payload and not record.gone and record.policy.rollout is Pace.WAVES
+    }
 
 
 def _unit_digests(unit_baselines: Set[str]) -> set[str]:
+    """The digests of the units that have a unit baseline."""
     return {entry.partition("/")[0] for entry in unit_baselines}
 
 
@@ -106,5 +115,5 @@ def _unit_baseline(unit: str, baselines: Mapping[Key, str]) -> str:
 
 
 def _unit_digest(unit: str) -> str:
-    """It is shorter than most names. After a collision, one unit lacks its baseline and waits for its wave."""
+    """A digest that is shorter than most names. After a collision, one unit lacks its baseline and waits for its wave."""
     return digest_of(unit)[:8]

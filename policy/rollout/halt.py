@@ -1,7 +1,9 @@
 """Records which change has halted a rollout, and distinguishes its fix from any other change.
 
+A rollout *halts* when too many units fail, for example with a bad image. The other units then keep *waiting* for that change.
 The halt stores digests of the manifests that the waiting units would receive. A fix changes these digests. A change in only the
 failed units is not a fix, because the waiting units would still receive the failed manifests.
+The digest of a target is `UNIT/HASH`, and that of a group has no slash. A *revision* is one version of the spec and its sources.
 """
 
 from collections.abc import Container, Iterable, Mapping, Sequence
@@ -53,7 +55,7 @@ class Rendered:
         return unit in self.unclear or any(digest in (target.content, target.whole) for target in self.targets.get(unit, ()))
 
     def knows(self, digest: str) -> bool:
-        """Whether the unit of a digest is still served."""
+        """Whether a digest can still be compared: it is that of a group, or its unit is still served."""
         return _unit_of(digest) in self.targets or "/" not in digest
 
 
@@ -61,9 +63,9 @@ class Rendered:
 class Halt:
     """What has failed. Each later change is compared with it, to tell a fix from an unrelated change."""
 
-    lasting: bool = False  # it outlasts a recovery, because namespaces were waiting when it began
+    lasting: bool = False  # it outlasts a recovery, because units were waiting when it began
     targets: frozenset[str] = frozenset()  # the kinds and names of the targets whose change has failed
-    others: frozenset[str] = frozenset()  # those of the other targets whose change waits
+    others: frozenset[str] = frozenset()  # the kinds and names of the other targets whose change waits
     failed: frozenset[str] = frozenset()  # digests of the failed change
     related: frozenset[str] = frozenset()  # digests of the targets that changed together with it, and of the failed targets
     groups: frozenset[str] = frozenset()  # digests of the groups that render the failed change
@@ -104,16 +106,16 @@ class Halt:
         A change of only some failed targets, or of a related target, counts only while the failure persists. Otherwise a crashing
         Pod that is up for a moment would make it look like a fix.
         """
-        new_inputs = any(group not in rendered for group in self.groups)
+        failed_group_changed = any(group not in rendered for group in self.groups)
         if not self.lasting:  # every unit has the failed change, so any change of its groups may be the fix
-            return new_inputs or (edited and not self.groups)
+            return failed_group_changed or (edited and not self.groups)
 
-        changed = [digest not in rendered for digest in self.failed if rendered.knows(digest)]
-        if not changed:  # no sampled unit is left to compare with
-            return edited and new_inputs
-        replaces_failure = any(changed) if failing else all(changed)
+        is_replaced = [digest not in rendered for digest in self.failed if rendered.knows(digest)]
+        if not is_replaced:  # no sampled unit is left to compare with
+            return edited and failed_group_changed
+        replaces_failure = any(is_replaced) if failing else all(is_replaced)
         if replaces_failure:
-            return edited or new_inputs
+            return edited or failed_group_changed
 
         related_changed = any(digest not in rendered for digest in self.related if rendered.knows(digest))
         return edited and failing and related_changed
@@ -151,6 +153,7 @@ def halt_of(failures: Sequence[Failure], waiting: Sequence[Target], groups: Mapp
         failed_changes = {target.content: target for target in waiting}
     related += [target.whole for target in waiting]
 
+    # The groups that render the failed change. Without a failed target, all changing groups are suspect.
     paths = {target.group for target in failed_changes.values()}
     paths |= {failure.target.group for failure in failures if failure.target}
     failed_groups = unrendered | {groups[path] for path in paths & groups.keys()}
@@ -166,7 +169,10 @@ def halt_of(failures: Sequence[Failure], waiting: Sequence[Target], groups: Mapp
 
 
 def _waiting_counterparts(failures: Sequence[Failure], waiting: Sequence[Target]) -> tuple[dict[str, Target], list[str]]:
-    """The waiting counterparts of the failed targets by digest, and the digests of failed targets whose edit may be a fix."""
+    """Find the *counterparts* of the failed targets: the same targets in the waiting units, by name or else by place.
+
+    Returns them by digest, and the digests of the failed targets whose own edit may be a fix.
+    """
     failed_changes: dict[str, Target] = {}
     related = []
     for failed, _, refused in failures:
@@ -174,6 +180,7 @@ def _waiting_counterparts(failures: Sequence[Failure], waiting: Sequence[Target]
             continue
         same_name = [target for target in waiting if target.name == failed.name]
         counterparts = same_name or [target for target in waiting if target.place == failed.place]
+        # The metadata can cause a refusal, but rarely affects health.
         failed_changes |= {target.whole if refused else target.content: target for target in counterparts}
         if refused or not counterparts:
             related.append(failed.whole)
@@ -185,4 +192,5 @@ def _unit_of(digest: str) -> str:
 
 
 def _sample(values: Iterable[str]) -> frozenset[str]:
+    """The first `SAMPLE` distinct values."""
     return frozenset(list(dict.fromkeys(values))[:SAMPLE])

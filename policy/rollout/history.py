@@ -1,4 +1,8 @@
-"""Keeps `status.rollout.history`: the last changes, with their causes and results."""
+"""Keeps `status.rollout.history`: the last changes, with their causes and results.
+
+`digests.rendered` is the ID of a change. To name the source that has caused one, the status keeps a *version* of each source
+that several units share: `NAME/CONTENT`, both as short digests.
+"""
 
 from collections.abc import Mapping
 from dataclasses import replace
@@ -20,7 +24,7 @@ REPLACED = "Replaced"
 
 
 def with_cause(before: Progress, after: Progress, sources: Mapping[str, str], generation: int, now: datetime) -> Progress:
-    """Add an entry if `begin` has found a new change. `sources` has the digests of the shared sources by name."""
+    """Add an entry if `after` has another change than `before`. `sources` has the digests of the shared sources by name."""
     versions = {name: f"{digest_of(name)[:8]}/{sources[name][:8]}" for name in sorted(sources)[:MAX_SOURCES]}
     after = replace(after, digests=replace(after.digests, sources=frozenset(versions.values())))
     if after.phase is Phase.COMPLETE or after.digests.rendered == before.digests.rendered:
@@ -28,7 +32,7 @@ def with_cause(before: Progress, after: Progress, sources: Mapping[str, str], ge
 
     time = format_time(now)
     entry = HistoryEntry(after.digests.rendered, generation, _cause(before, after, versions), time)
-    history = (*(_ended(earlier, time) for earlier in before.history), entry)
+    history = (*(_close_entry(earlier, time) for earlier in before.history), entry)
     return with_result(replace(after, history=history[-MAX_ENTRIES:]), now)
 
 
@@ -47,19 +51,21 @@ def with_result(progress: Progress, now: datetime) -> Progress:
     return replace(progress, history=(*progress.history[:-1], entry))
 
 
-def _ended(entry: HistoryEntry, time: str) -> HistoryEntry:
+def _close_entry(entry: HistoryEntry, time: str) -> HistoryEntry:
+    """The entry of an earlier change, with an end and a final result."""
     result = REPLACED if entry.result == Phase.PROGRESSING else entry.result
     return replace(entry, ended_at=entry.ended_at or time, result=result)
 
 
 def _cause(before: Progress, after: Progress, versions: Mapping[str, str]) -> str:
+    """Describe what has caused the new change. `versions` has the version of each source by name."""
     if not before.digests.revision:
         return "first rollout"
     if not before.digests.declared:  # release 0.2.0 has stored it
         return "spec or source changed"
 
-    outdated = {version.partition("/")[0] for version in before.digests.sources - after.digests.sources}
-    changed = [name for name, version in versions.items() if version.partition("/")[0] in outdated]
+    outdated_names = {version.partition("/")[0] for version in before.digests.sources - after.digests.sources}
+    changed = [name for name, version in versions.items() if version.partition("/")[0] in outdated_names]
     causes = ["spec edited"] if after.digests.declared != before.digests.declared else []
     if changed:
         causes.append(f"source changed: {some(changed)}")

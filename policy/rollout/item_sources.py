@@ -1,4 +1,9 @@
-"""Decides which changes of the sources that items read start a rollout."""
+"""Decides which changes of the sources that items read start a rollout.
+
+The items of many namespaces read the same ConfigMap. An edit of that ConfigMap must reach them in waves. But if one team's item
+begins to read it, that must start no rollout for all teams. So each group gets a *revision*: a digest that changes only when
+the content of such a source changes. Names and contents are stored as short digests.
+"""
 
 from collections import defaultdict
 from collections.abc import Collection, Iterable
@@ -8,19 +13,16 @@ from copyhold.policy.rollout.sections import Items
 
 
 class ItemSources:
-    """The sources that the items of several units read.
-
-    A group's revision changes with the content of such a source, but not when an item begins or ceases to read it.
-    """
+    """The sources that the items of several units read. Call `note` for each read, and then `conclude`."""
 
     def __init__(self, stored: Items) -> None:
-        self._contents = _parse(stored.item_sources)
-        self._revisions = _parse(stored.item_revisions)
-        self._first_units: dict[str, str] = {}  # by source
-        self._changes: dict[str, dict[str, str]] = defaultdict(dict)  # by group and source
+        self._contents = _parse(stored.item_sources)  # by source: the content that the revisions cover
+        self._revisions = _parse(stored.item_revisions)  # by group
+        self._first_units: dict[str, str] = {}  # by source: the first unit that has read it
+        self._changes: dict[str, dict[str, str]] = defaultdict(dict)  # by group and source: the new content
 
     def note(self, source: str, content: str, unit: str, group: str) -> bool:
-        """An item has read a source. Returns whether the changes of that source follow the waves."""
+        """Record that an item has read a source. Returns whether the changes of that source follow the waves."""
         name = short_digest(source)
         is_shared = self._first_units.setdefault(name, unit) != unit
         if is_shared and len(self._contents) < MAX_DIGESTS:
@@ -46,16 +48,18 @@ class ItemSources:
             self._contents = {name: content for name, content in self._contents.items() if name in self._first_units}
 
     def revision(self, group: str) -> str:
-        """It is empty until one of the group's sources changes."""
+        """The revision of a group. It is empty until one of the group's sources changes."""
         return self._revisions.get(short_digest(group), "")
 
     def stored(self, ignored: frozenset[str]) -> Items:
-        """The value for the status."""
+        """The value for the status, which also has the list of `ignored` failures (`items.py`)."""
         return Items(ignored, _format(self._contents), _format(self._revisions))
 
 
 def _parse(entries: Iterable[str]) -> dict[str, str]:
-    return dict(entry.partition("/")[::2] for entry in entries)
+    """Read entries of the form `KEY/VALUE`."""
+    split_entries = (entry.partition("/") for entry in entries)
+    return {key: value for key, _, value in split_entries}
 
 
 def _format(digests: dict[str, str]) -> frozenset[str]:

@@ -2,6 +2,8 @@
 
 A failure says nothing about a rollout if it is older, or if a team has created or edited the item since the start.
 The *ignore list* has the digests of those parts, targets and groups. The status stores it as `rollout.excused`.
+An entry is `UNIT/PART` for one part, `UNIT/` for all parts of a unit, or a plain digest for a target or a group.
+A *failure* is a pair of a unit and the name of what fails in it. `ItemDigests` has a digest for each pair of a part and a group.
 """
 
 from collections import defaultdict
@@ -27,11 +29,11 @@ def short_digest(name: object) -> str:
 
 
 def ignore_list(failures: Collection[tuple[str, str | Key]]) -> frozenset[str]:
-    """`Items.ignore_list` for these units, and their failing parts, targets and groups."""
+    """The ignore list for these failures. If it overflows, targets and groups can still take half of it."""
     parts = [str(name) for _, name in failures if is_part(str(name))]
     room = max(MAX_DIGESTS // 2, MAX_DIGESTS - len(parts))
-    others = _in_turns(((unit, str(name)) for unit, name in failures if not is_part(str(name))), room)
-    return _extended(frozenset(map(short_digest, others)), parts)
+    others = _take_in_turns(((unit, str(name)) for unit, name in failures if not is_part(str(name))), room)
+    return _with_parts(frozenset(map(short_digest, others)), parts)
 
 
 def ignorable(failures: Collection[tuple[str, str | Key]], stages: Iterable[Set[str]]) -> list[tuple[str, str | Key]]:
@@ -39,9 +41,9 @@ def ignorable(failures: Collection[tuple[str, str | Key]], stages: Iterable[Set[
 
     If every unit of the first stage fails, their failures still count. Otherwise that stage would test nothing.
     """
-    first: Set[str] = next(filter(None, stages), frozenset())
-    all_fail = first <= {unit for unit, _ in failures}
-    return [(unit, name) for unit, name in failures if unit != SHARED and not (all_fail and unit in first)]
+    first_stage: Set[str] = next(filter(None, stages), frozenset())
+    all_fail = first_stage <= {unit for unit, _ in failures}
+    return [(unit, name) for unit, name in failures if unit != SHARED and not (all_fail and unit in first_stage)]
 
 
 def ignore_list_name(target: Desired | Record) -> str:
@@ -53,7 +55,9 @@ def ignore_list_name(target: Desired | Record) -> str:
 def is_on_ignore_list(ignored: frozenset[str], name: str | Key) -> bool:
     """Whether a part, a target or a group is ignored."""
     text = str(name)
-    return not ignored.isdisjoint((_part_entry(text), _unit_entry(text)) if is_part(text) else (short_digest(text),))
+    if is_part(text):
+        return not ignored.isdisjoint((_part_entry(text), _unit_entry(text)))
+    return short_digest(text) in ignored
 
 
 def _unit_entry(part: str) -> str:
@@ -65,7 +69,7 @@ def _part_entry(part: str) -> str:
     return _unit_entry(part) + short_digest(part)[:8]
 
 
-def _in_turns(names: Iterable[tuple[str, str]], limit: int) -> Iterable[str]:
+def _take_in_turns(names: Iterable[tuple[str, str]], limit: int) -> Iterable[str]:
     """Up to `limit` names. Their units take turns, so that none displaces the others."""
     by_unit: dict[str, set[str]] = defaultdict(set)
     for unit, name in names:
@@ -78,7 +82,7 @@ def with_edited(ignored: frozenset[str], before: ItemDigests, after: ItemDigests
     """Add the parts whose items are new or edited."""
     changed = (key for key, digest in after.items() if before.get(key) != digest)
     edited = (key for key in changed if ItemDigest.parse(before.get(key, "")).version != ItemDigest.parse(after[key]).version)
-    return _extended(ignored, {part for part, _ in edited})
+    return _with_parts(ignored, {part for part, _ in edited})
 
 
 def with_outdated(ignored: frozenset[str], records: Iterable[Record], present: ItemDigests) -> frozenset[str]:
@@ -88,7 +92,7 @@ def with_outdated(ignored: frozenset[str], records: Iterable[Record], present: I
     for record in records:
         if record.item_digest:
             outdated[record.part] = outdated.get(record.part, True) and is_outdated(record, versions.get(record.part, ()))
-    return _extended(ignored, {part for part in outdated if outdated[part]})
+    return _with_parts(ignored, {part for part in outdated if outdated[part]})
 
 
 def parts_that_count(records: Iterable[Record], present: ItemDigests, *, is_running: bool) -> set[str]:
@@ -97,14 +101,15 @@ def parts_that_count(records: Iterable[Record], present: ItemDigests, *, is_runn
     If a group has no such part, all its parts count.
     """
     index = PartIndex(part for part, _ in present)
+    # During a rollout, only a target from before its start has a baseline.
     existed = (record for record in records if (record.baseline if is_running else record.uid))
     older = {part for record in existed for part in index.listed(record)}
     groups_with_older = {group for part, group in present if part in older}
     return {part for part, group in present if part in older or group not in groups_with_older}
 
 
-def _extended(ignored: frozenset[str], parts: Iterable[str]) -> frozenset[str]:
-    """If the list overflows, the units with the most entries each get one entry for all their parts."""
+def _with_parts(ignored: frozenset[str], parts: Iterable[str]) -> frozenset[str]:
+    """Add parts to the ignore list. If it overflows, the units with the most entries each get one entry for all their parts."""
     added = {_part_entry(part) for part in parts if not is_on_ignore_list(ignored, part)}
     if len(ignored) + len(added) <= MAX_DIGESTS:
         return ignored | added

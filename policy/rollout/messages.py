@@ -1,4 +1,8 @@
-"""The messages about a rollout, for the status and for Events."""
+"""The messages about a rollout, for the status and for Events.
+
+A *wave* is a set of units that get a change together, and a *stage* is a group of waves, such as the canaries. A user *promotes*
+a rollout to start a manual stage or to skip a wait, and *resumes* it after a pause, or after failures have *halted* it.
+"""
 
 from collections.abc import Iterator
 
@@ -19,21 +23,23 @@ Event = tuple[str, Reason, str]
 """The type, the reason and the note of an Event."""
 
 _MISSING = (Reason.ROLLOUT_PENDING, MissingTarget())
+"""The `reason` and the `seen` of a record whose target was deleted while it waited for its wave."""
 
 
 def position(progress: Progress, parent: Parent) -> str:
     """The current wave, with its stage."""
-    stage = f" (stage {name})" if (name := stage_name(progress, parent)) else ""
-    return (
-        f"wave {progress.position.wave} of {progress.summary.waves}{stage}"
-        if progress.position.wave
-        else f"before wave 1 of {progress.summary.waves}"
-    )
+    name = stage_name(progress, parent)
+    if not progress.position.wave:
+        return f"before wave 1 of {progress.summary.waves}"
+    stage = f" (stage {name})" if name else ""
+    return f"wave {progress.position.wave} of {progress.summary.waves}{stage}"
 
 
 def stage_name(progress: Progress, parent: Parent) -> str:
     """The current stage, if the parent has `spec.rollout.stages`."""
-    return progress.position.stage if ((parent.object.get("spec") or {}).get("rollout") or {}).get("stages") else ""
+    spec = parent.object.get("spec") or {}
+    rollout = spec.get("rollout") or {}
+    return progress.position.stage if rollout.get("stages") else ""
 
 
 def next_step(progress: Progress, parent: Parent) -> list[str]:
@@ -42,14 +48,16 @@ def next_step(progress: Progress, parent: Parent) -> list[str]:
         WaitingFor.INTERVAL: "waiting for spec.rollout.interval",
         WaitingFor.STATUS: f"waiting up to {SETTLE:.0f} s for a status that is newer than the apply",
     }
-    newer = (
+    newer_source = (
         "a source has changed again, and Copyhold first updates a wave of the namespaces that were already waiting: "
         f"to start with the newest version now, run `{command('pause', parent)}` and then `{command('resume', parent)}`"
     )
-    return [
-        *filter(None, (waits.get(progress.waiting_for), newer if progress.backlog.superseded else "")),
-        *user_step(progress, parent),
-    ]
+    messages = []
+    if progress.waiting_for in waits:
+        messages.append(waits[progress.waiting_for])
+    if progress.backlog.superseded:
+        messages.append(newer_source)
+    return messages + user_step(progress, parent)
 
 
 def user_step(progress: Progress, parent: Parent) -> list[str]:
@@ -83,10 +91,10 @@ def halt_parts(progress: Progress, how_to_resume: str) -> tuple[list[str], str]:
 def missing_targets(records: RecordIndex) -> str:
     """The message about the deleted targets that cannot be repaired before their wave, or "" if there are none."""
     names = sorted(str(key) for key, record in records.failed.items() if (record.reason, record.seen) == _MISSING)
+    if not names:
+        return ""
     remedy = "to create them sooner, revert the change, or resume or promote the rollout"
-    return (
-        f"{counted(len(names), 'target')} deleted while waiting for a wave ({some(names, MAX_NAMES)}): {remedy}" if names else ""
-    )
+    return f"{counted(len(names), 'target')} deleted while waiting for a wave ({some(names, MAX_NAMES)}): {remedy}"
 
 
 def wave_event(progress: Progress, parent: Parent) -> Event:
@@ -115,12 +123,13 @@ def events(before: Progress, after: Progress, requests: Requests, parent: Parent
         yield "Normal", Reason.ROLLOUT_RESUMED, f"resumed in wave {before.position.wave}"
 
     yield from _promotion_events(before, after, requests)
-    if (after.waiting_for, after.promotion) != (before.waiting_for, before.promotion):
+    has_new_wait = (after.waiting_for, after.promotion) != (before.waiting_for, before.promotion)
+    if has_new_wait:
         reason = Reason.ROLLOUT_PAUSED if after.waiting_for == WaitingFor.RESUME else Reason.PROMOTION_NEEDED
         for note in user_step(after, parent):
             yield "Normal", reason, note
 
-    if after.due:
+    if after.due:  # a wave has started, and is not applied yet
         yield wave_event(after, parent)
     elif before.phase is not Phase.COMPLETE and after.phase is Phase.COMPLETE:
         yield "Normal", Reason.ROLLOUT_COMPLETED, f"{after.updated} of {after.total} updated, {len(after.failures)} failed"

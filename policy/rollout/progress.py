@@ -1,4 +1,9 @@
-"""`status.rollout`, and the annotations with which users steer a rollout."""
+"""`status.rollout`, and the annotations with which users steer a rollout.
+
+A change reaches the units in *waves*, and the waves go through *stages*, such as the canaries and then the rest. Too many failed
+units *halt* the rollout. A user *resumes* it to accept those failures, and *promotes* it to start a manual stage or skip a wait.
+Each of these annotations takes a token from the status, and works only once. `digests.rendered` is the ID of the change.
+"""
 
 from collections.abc import Mapping
 from dataclasses import field
@@ -68,9 +73,15 @@ class Requests:
     @classmethod
     def of(cls, annotations: Mapping[str, str]) -> Requests:
         """Read the annotations. Any value of the pause annotation pauses the rollout, except `false` and the empty string."""
-        values = (annotations.get(key, "") for key in (RESUME_ROLLOUT, PROMOTE_ROLLOUT))
-        resume, promote = (value if len(value) <= LONGEST_TOKEN else digest_of(value) for value in values)
-        return cls(resume, promote, annotations.get(PAUSE_ROLLOUT, "").lower() not in ("", "false"))
+        return cls(
+            resume=_stored_token(annotations.get(RESUME_ROLLOUT, "")),
+            promote=_stored_token(annotations.get(PROMOTE_ROLLOUT, "")),
+            paused=annotations.get(PAUSE_ROLLOUT, "").lower() not in ("", "false"),
+        )
+
+
+def _stored_token(value: str) -> str:
+    return value if len(value) <= LONGEST_TOKEN else digest_of(value)
 
 
 @value_class
@@ -126,8 +137,10 @@ class Progress:
         for section in (self.position, self.backlog, self.health, self.digests, self.items, self.handled, self.summary):
             values |= stored_section(section)
         values = _without_empty(values)
+
+        documented = {name: value for name, value in values.items() if name in _DOCUMENTED}
         internal = {name: value for name, value in values.items() if name not in _DOCUMENTED}
-        return {name: value for name, value in values.items() if name in _DOCUMENTED} | _without_empty({INTERNAL: internal})
+        return documented | _without_empty({INTERNAL: internal})
 
     @property
     def pending(self) -> Units:
@@ -161,7 +174,7 @@ class Progress:
 
     @property
     def due(self) -> Units:
-        """The units that must be applied before their health counts."""
+        """The units of the current wave, until it has been applied. Their health does not count yet."""
         return self.position.current if self.position.applied_at is None else frozenset()
 
     @property
@@ -172,7 +185,9 @@ class Progress:
     @property
     def is_lasting(self) -> bool:
         """Whether the rollout is halted, and stays halted even if the failed units recover or leave."""
-        return self.phase is Phase.HALTED and (self.halt.lasting if self.halt else bool(self.pending))
+        if self.phase is not Phase.HALTED:
+            return False
+        return self.halt.lasting if self.halt else bool(self.pending)
 
     @property
     def resume_token(self) -> str:

@@ -1,4 +1,10 @@
-"""Decides what a new revision means for a rollout: it continues, starts again with the canaries, or stays halted."""
+"""Decides what a new revision means for a rollout: it continues, starts again with the canaries, or stays halted.
+
+A *revision* is one version of the spec and of the sources that the units share. It reaches the `pending` units in waves.
+A *halted* rollout has stopped because too many units have failed, and only a revision that fixes the failure restarts it.
+If a source changes faster than the waves pass, each restart begins with the canaries, and the last units *starve*. The units that
+still waited at a restart are therefore *overdue*. After `MAX_RESTARTS`, a newer revision is *deferred* for their wave.
+"""
 
 from dataclasses import replace
 
@@ -19,16 +25,16 @@ class Revision:
 
     digest: str  # a digest of the generation and the shared sources
     declared: str  # a digest of the part of the spec that is rolled out
-    groups: frozenset[str]  # those that follow the waves
-    changing: frozenset[str]  # those that some unit has not received yet
+    groups: frozenset[str]  # the groups that follow the waves
+    changing: frozenset[str]  # the groups that some unit has not received yet
     outdated: Units  # the units that need a change
-    rendered: Rendered
+    rendered: Rendered  # the digests of all targets, which a halt is compared with
     unready: Units = frozenset()  # the units with a failing target
-    retried: Units = frozenset()  # those in which the change may fix or cause a failure
-    recovering: Units = frozenset()  # those with an Unhealthy target that does not change
+    retried: Units = frozenset()  # the units in which the change may fix or cause a failure
+    recovering: Units = frozenset()  # the units with an Unhealthy target that does not change
     same_output: bool = False  # the same units wait for the same targets as in the previous revision
     returning: Units = frozenset()  # with `revert: Immediate`: the units in which nothing waits but a revert
-    replaced: Units = frozenset()  # those in which an applied target is not healthy, and gets another payload
+    replaced: Units = frozenset()  # the units in which an applied target is not healthy, and gets another payload
 
 
 def is_deferred(before: Progress, revision: Revision, requests: Requests) -> bool:
@@ -55,15 +61,18 @@ def is_starving(progress: Progress, requests: Requests) -> bool:
 
 def begin(before: Progress, fleet: Fleet, revision: Revision, requests: Requests, *, superseded: bool = False) -> Progress:
     """The rollout of this revision. The caller stores it before the first write. It is `superseded` if a newer one waits."""
+    # 1. If no group has changed, the rollout continues as it is.
     progress = _with_revision(without_departed_units(before, fleet), revision, superseded=superseded)
     same_groups = bool(before.digests.declared) and revision.groups == before.digests.groups
     if revision.digest == before.digests.revision or same_groups:
         return _with_reverts(progress, revision)
 
+    # 2. A fix, or any other output, is a new change.
     fixed = _fixes_halt(progress, before, revision)
     if fixed or not revision.same_output:
         progress = _as_new_change(progress)
 
+    # 3. Start again after a fix, or if a unit that no longer waits needs this revision.
     reaches_more_units = before.phase is not Phase.HALTED and not revision.outdated <= progress.pending
     if fixed or reaches_more_units:
         edited = revision.declared != before.digests.declared
@@ -72,6 +81,7 @@ def begin(before: Progress, fleet: Fleet, revision: Revision, requests: Requests
             progress = next_wave(progress, fleet)
         return with_summary(progress, fleet)
 
+    # 4. Otherwise the rollout keeps its position or its halt, and only the set of waiting units changes.
     pending = revision.outdated | progress.backlog.first
     overdue = progress.backlog.overdue & (pending | progress.due)
     backlog = replace(progress.backlog.having(pending), overdue=overdue)
@@ -79,7 +89,10 @@ def begin(before: Progress, fleet: Fleet, revision: Revision, requests: Requests
 
 
 def _with_reverts(progress: Progress, revision: Revision) -> Progress:
-    """Select the units that skip the waves. Those that joined during a halt have no baseline, and follow a complete revert."""
+    """Select the units that skip the waves, because they only return to their state before the rollout.
+
+    Those that joined during a halt have no such state. They skip the waves if all other waiting units do.
+    """
     backlog = progress.backlog
     reverting = revision.returning & backlog.pending & (revision.outdated | backlog.first)
     if reverting and backlog.pending <= reverting | backlog.joined:
@@ -111,17 +124,18 @@ def _as_new_change(progress: Progress) -> Progress:
 
 
 def _fixes_halt(progress: Progress, before: Progress, revision: Revision) -> bool:
-    failed = progress.health.unaccepted
+    """Whether the rollout is halted, and this revision fixes the cause."""
     if before.phase is not Phase.HALTED:
         return False
+
+    failed = progress.health.unaccepted
     if before.halt is None:
         retried = revision.retried & revision.unready
         return _is_fixed_without_halt(
             failed, progress.pending, outdated=revision.outdated, retried=retried, replaced=revision.replaced
         )
-    return before.halt.is_fixed(
-        revision.rendered, edited=revision.declared != before.digests.declared, failing=failed <= revision.unready
-    )
+    edited = revision.declared != before.digests.declared
+    return before.halt.is_fixed(revision.rendered, edited=edited, failing=failed <= revision.unready)
 
 
 def _restart(progress: Progress, fleet: Fleet, revision: Revision, *, fixed: bool, edited: bool) -> Progress:
@@ -129,6 +143,7 @@ def _restart(progress: Progress, fleet: Fleet, revision: Revision, *, fixed: boo
 
     The health of the units with the previous change still counts, unless the new revision has `fixed` a halt.
     """
+    # The units that get another attempt lose their failures and their timers.
     first = _first_units(progress, fleet, revision, fixed=fixed, edited=edited) & fleet.units
     retrying = progress.failures & revision.retried
     if fixed or edited:
@@ -144,7 +159,8 @@ def _restart(progress: Progress, fleet: Fleet, revision: Revision, *, fixed: boo
         recovering=revision.recovering,
     )
 
-    still_waiting = progress.backlog.overdue or progress.pending | progress.due
+    # The units that were left waiting become overdue. Only a restart by a source counts against `MAX_RESTARTS`.
+    still_waiting = progress.backlog.overdue or (progress.pending | progress.due)
     overdue = frozenset() if fixed else still_waiting & revision.outdated
     restarts = _count_restart(progress) if overdue and not edited else 0
     backlog = replace(progress.backlog.having(revision.outdated | first), first=first, overdue=overdue, restarts=restarts)
@@ -178,13 +194,20 @@ def _first_units(progress: Progress, fleet: Fleet, revision: Revision, *, fixed:
         return progress.position.current | progress.health.unaccepted
 
     changed = (progress.position.earlier | progress.applied) - progress.failures
-    first = progress.backlog.first | (changed & revision.unready & revision.outdated if edited else frozenset())
+    first = progress.backlog.first
+    if edited:
+        first |= changed & revision.unready & revision.outdated
 
+    # In the first stage that needs this revision, repeat one wave of the units that have the previous change.
     stage = fleet.stage_of(revision.outdated)
-    again = next(fleet.waves(changed & revision.outdated & fleet.members[stage]), frozenset())
-    if again:
-        return first if fleet.batch_size(stage) >= len(fleet.members[stage]) else first | again
-    return first | progress.applied if fleet.rank(progress.applied) <= fleet.rank(revision.outdated) else first
+    repeated_wave = next(fleet.waves(changed & revision.outdated & fleet.members[stage]), frozenset())
+    if repeated_wave:
+        stage_is_one_wave = fleet.batch_size(stage) >= len(fleet.members[stage])
+        return first if stage_is_one_wave else first | repeated_wave
+
+    # Otherwise repeat the interrupted wave, unless it is of a later stage.
+    is_of_later_stage = fleet.rank(progress.applied) > fleet.rank(revision.outdated)
+    return first if is_of_later_stage else first | progress.applied
 
 
 def _is_fixed_without_halt(failed: Units, pending: Units, *, outdated: Units, retried: Units, replaced: Units) -> bool:

@@ -1,4 +1,9 @@
-"""The sections of a rollout's `Progress`. `apis.copyhold.rollout.RolloutStatus` describes the fields that users read."""
+"""The sections of a rollout's `Progress`. `apis.copyhold.rollout.RolloutStatus` describes the fields that users read.
+
+A change reaches the units in *waves*, and the waves go through *stages*, such as the canaries and then the rest. Too many failed
+units *halt* the rollout until a user *resumes* it. A manual stage waits until a user *promotes* it.
+The status stores the fields of all sections side by side, and the functions at the end of this file convert them.
+"""
 
 from collections.abc import Container, Mapping
 from dataclasses import field, fields, replace
@@ -21,8 +26,8 @@ class Position:
     stage: str = ""
     current: Units = frozenset()
     earlier: Units = frozenset()
-    applied_at: datetime | None = None
-    healthy_since: datetime | None = None
+    applied_at: datetime | None = None  # None until the current wave has been applied
+    healthy_since: datetime | None = None  # None while a unit of the current wave may still become healthy
 
 
 @value_class
@@ -58,12 +63,13 @@ class UnitHealth:
 
     failures: Units = frozenset()
     accepted: Units = frozenset()
+    """The failed namespaces that a user has accepted by resuming the rollout."""
     forbidden: Units = frozenset()
     """The failed namespaces that only lack a permission. They stop counting as failures when it is granted."""
     recovering: Units = frozenset()
     """The namespaces with an unchanged target that was Unhealthy before the rollout. It may recover until the `timeout`."""
     unhealthy: Mapping[str, datetime] = field(default_factory=dict)
-    """The namespaces that have received the change, and may still become healthy. `timeout` counts from `since`."""
+    """The namespaces that have received the change, and may still become healthy. `timeout` counts from this time."""
     unstable: Mapping[str, datetime] = field(default_factory=dict)
     """The namespaces that were unhealthy in their wave, and have not been healthy for an `interval` since."""
     recovered: Mapping[str, datetime] = field(default_factory=dict)
@@ -71,9 +77,11 @@ class UnitHealth:
 
     def with_timers_of(self, units: Container[str]) -> UnitHealth:
         """The health in which only these units keep their timers."""
-        timers = self.unhealthy, self.unstable, self.recovered
-        unhealthy, unstable, recovered = ({unit: at for unit, at in timer.items() if unit in units} for timer in timers)
-        return replace(self, unhealthy=unhealthy, unstable=unstable, recovered=recovered)
+
+        def kept(timers: Mapping[str, datetime]) -> dict[str, datetime]:
+            return {unit: since for unit, since in timers.items() if unit in units}
+
+        return replace(self, unhealthy=kept(self.unhealthy), unstable=kept(self.unstable), recovered=kept(self.recovered))
 
     @property
     def unaccepted(self) -> Units:
@@ -203,6 +211,7 @@ def _parse_timers(entries: list[Manifest]) -> dict[str, datetime]:
 
 
 def _format_timers(timers: Mapping[str, datetime]) -> list[Manifest]:
+    """One entry for each time, with all units whose timer started then."""
     by_time: dict[datetime, list[str]] = {}
     for unit, since in sorted(timers.items()):
         by_time.setdefault(since, []).append(unit)

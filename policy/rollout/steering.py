@@ -1,4 +1,9 @@
-"""Decides what `copyhold rollout promote`, `pause` and `resume` do with a parent. Each raises Blocked if it cannot act."""
+"""Decides what `copyhold rollout promote`, `pause` and `resume` do with a parent. Each raises Blocked if it cannot act.
+
+The commands only set annotations, which the controller then handles. A rollout updates its `pending` units in waves.
+`promote` starts a manual stage or skips a wait. `resume` ends a pause, or a *halt*: the stop after too many failed units.
+`digests.rendered` is the ID of the change that is rolled out.
+"""
 
 from collections.abc import Mapping
 from dataclasses import field
@@ -14,6 +19,8 @@ from copyhold.policy.rollout.progress import Phase, Progress, Requests, WaitingF
 from copyhold.policy.wording.lists import counted, some
 
 _NOT_BLOCKING = (Reason.FAILED, Reason.UNHEALTHY, Reason.PRUNE_BLOCKED, Reason.ROLLOUT_HALTED)
+"""The reasons of Ready=False with which the controller still handles the annotations."""
+
 _UNOBSERVED = "the controller has not observed the latest change: check that it runs, and run this command again"
 _RETRY_AFTER_EDIT = "if you have just edited a source, run this command again"
 
@@ -36,13 +43,10 @@ def is_current(parent: Parent) -> bool:
     progress = Progress.of(parent.status)
     requests = Requests.of(parent.annotations)
     pausable = progress.phase is Phase.PROGRESSING and bool(progress.pending)
-    unanswered = (
-        progress.is_resumed_by(requests.resume)
-        or progress.is_promoted_by(requests.promote)
-        or (pausable and requests.paused != (progress.waiting_for == WaitingFor.RESUME))
-        # The controller has not checked a new change yet.
-        or (pausable and not progress.position.wave and not progress.waiting_for)
-    )
+    pause_is_unhandled = pausable and requests.paused != (progress.waiting_for == WaitingFor.RESUME)
+    change_is_unchecked = pausable and not progress.position.wave and not progress.waiting_for
+    request_is_unhandled = progress.is_resumed_by(requests.resume) or progress.is_promoted_by(requests.promote)
+    unanswered = request_is_unhandled or pause_is_unhandled or change_is_unchecked
     return _is_observed(parent) and (not unanswered or bool(obstacle(parent)))
 
 
@@ -52,7 +56,8 @@ def promote(parent: Parent, *, full: bool = False, change: str | None = None) ->
     requests = Requests.of(parent.annotations)
     _check_change(parent, change, "promoted")
     _check_not_halted(parent)
-    if not progress.full_promotion:
+
+    if not progress.full_promotion:  # no unit waits
         state = "the rollout is complete" if progress.phase is Phase.COMPLETE else "the last wave has started"
         message = f"{state}, so there is nothing to promote: {_RETRY_AFTER_EDIT}"
         if full:
@@ -60,6 +65,8 @@ def promote(parent: Parent, *, full: bool = False, change: str | None = None) ->
         raise _refusal(parent, message)
     if full or requests.promote == progress.full_promotion:  # a plain promotion must not replace a pending full one
         return Action(f"fully promoted the change {progress.digests.rendered}", {PROMOTE_ROLLOUT: progress.full_promotion})
+
+    # A plain promotion needs a rollout that waits for its interval or for a manual stage.
     skip = f"add --full to update {_units(parent, len(progress.pending))} at once"
     if requests.paused:
         raise _refusal(parent, f"the rollout is paused: run `{command('resume', parent)}` first, or {skip}")
@@ -68,6 +75,7 @@ def promote(parent: Parent, *, full: bool = False, change: str | None = None) ->
     if not progress.promotion:
         wait = f"follow them with `{command('status', parent)}` and promote later"
         raise _refusal(parent, f"the updated targets are not healthy yet: {wait}, or {skip}")
+
     outcome = "ended the interval for" if progress.waiting_for == WaitingFor.INTERVAL else "promoted"
     return Action(f"{outcome} the change {progress.digests.rendered}", {PROMOTE_ROLLOUT: progress.promotion})
 
@@ -77,11 +85,13 @@ def promotion_result(before: Parent, after: Parent, value: str) -> str:
     old = Progress.of(before.status)
     new = Progress.of(after.status)
     if old.digests.rendered != new.digests.rendered or not old.is_promoted_by(value):
-        moved = f"the change ID has changed from {old.digests.rendered} to {new.digests.rendered}"
-        cause = moved if old.digests.rendered != new.digests.rendered else "the rollout has reached another change or step"
+        cause = "the rollout has reached another change or step"
+        if old.digests.rendered != new.digests.rendered:
+            cause = f"the change ID has changed from {old.digests.rendered} to {new.digests.rendered}"
         remedy = f"check `{command('status', after)}`, and run this command again"
         raise _refusal(after, f"nothing was promoted, because {cause}: {remedy}")
     _check_not_halted(after)
+
     if value == old.full_promotion:
         paused = "; the pause remains for the next change" if Requests.of(after.annotations).paused else ""
         return f"Copyhold updates {_units(after, len(old.pending))} at once{paused}"
@@ -98,9 +108,11 @@ def pause(parent: Parent) -> Action:
     remedy = f"run `{command('resume', parent)}` to end the pause"
     if Requests.of(parent.annotations).paused:
         return Action(f"already paused: {remedy}")
-    effect = f"{_units(parent, len(progress.pending))} will wait{_next_stage(progress)}"
+
+    waiting = f"{_units(parent, len(progress.pending))} will wait{_next_stage(progress)}"
+    effect = waiting if progress.pending else "the next change starts no wave"
     halted = "the rollout is also halted" if progress.phase is Phase.HALTED else ""
-    texts = (f"paused: {effect if progress.pending else 'the next change starts no wave'}", remedy, obstacle(parent) or halted)
+    texts = (f"paused: {effect}", remedy, obstacle(parent) or halted)
     return Action("; ".join(filter(None, texts)), {PAUSE_ROLLOUT: "true"})
 
 
@@ -113,6 +125,7 @@ def resume(parent: Parent, *, change: str | None = None) -> Action:
     _check_change(parent, change, "resumed")
     left = f"{_units(parent, len(progress.pending))} left to update{_next_stage(progress)}"
     waiting = left if progress.pending else "no wave is waiting"
+
     if Requests.of(parent.annotations).paused:
         halt = f"the halt remains: a second `{command('resume', parent)}` continues in spite of {_failed_units(parent)}"
         rest = obstacle(parent) or (halt if progress.phase is Phase.HALTED else "")
@@ -134,8 +147,10 @@ def stored_progress(parent: Parent) -> Progress:
 def _active_progress(parent: Parent) -> Progress:
     """The rollout, if the controller works on it and has observed the spec."""
     progress = stored_progress(parent)
-    if cause := obstacle(parent) or ("" if _is_observed(parent) else _UNOBSERVED):
+    if cause := obstacle(parent):
         raise _refusal(parent, cause)
+    if not _is_observed(parent):
+        raise _refusal(parent, _UNOBSERVED)
     return progress
 
 
@@ -154,6 +169,7 @@ def obstacle(parent: Parent) -> str:
 
 
 def _check_change(parent: Parent, change: str | None, participle: str) -> None:
+    """Refuse if the user has named another change than the present one. `participle` is "promoted" or "resumed"."""
     if change is not None and change != (present := _active_progress(parent).digests.rendered):
         review = f"review it with `{command('status', parent)}`, and pass its ID"
         raise _refusal(parent, f"nothing was {participle}: the present change is {present}, not {change!r}: {review}")
@@ -183,7 +199,9 @@ def _failed_units(parent: Parent) -> str:
 
 
 def _units(parent: Parent, count: int, adjective: str = "") -> str:
-    return counted(count, adjective + ("tenant" if parent.object["spec"].get("scope") == ScopeKind.TENANT else "namespace"))
+    """A count with the noun for the parent's units, such as "3 failed namespaces"."""
+    noun = "tenant" if parent.object["spec"].get("scope") == ScopeKind.TENANT else "namespace"
+    return counted(count, adjective + noun)
 
 
 def _refusal(parent: Parent, text: str) -> Blocked:

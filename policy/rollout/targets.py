@@ -1,11 +1,15 @@
-"""Applies a rollout to single targets: which decisions wait for a wave, and which records make a unit fail."""
+"""Applies a rollout to single targets: which decisions wait for a later wave, and what their records say meanwhile.
 
-from collections.abc import Callable, Container, Iterable, Set
+A *wave* is a set of units that get a change together, and the `pending` units still wait for theirs. In such a unit, a new
+manifest and the removal of a withdrawn target wait. A group with `policy.rollout: Immediate` skips the waves.
+A rollout *halts* when too many units fail. A unit that joins afterwards does not get the targets that have failed.
+"""
+
+from collections.abc import Callable, Container, Set
 from dataclasses import replace
 from typing import NamedTuple
 
 from copyhold.apis.intent import Deletion, Pace
-from copyhold.apis.meta import Key
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED, PendingChange, Record
 from copyhold.apis.seen import MissingTarget
@@ -14,44 +18,23 @@ from copyhold.policy.kube.contents import grants_access
 from copyhold.policy.plan.changes import is_replaced, withdrawal
 from copyhold.policy.plan.decision import PRUNES, Decision, Owner, Verb
 from copyhold.policy.plan.for_each.item_edits import is_item_secret
-from copyhold.policy.record_index import RecordIndex
 from copyhold.policy.render.groups import CurrentGroups
 from copyhold.policy.render.item_digests import ItemDigest
-from copyhold.policy.rollout.advance import Unready
 from copyhold.policy.rollout.progress import Progress
+from copyhold.policy.rollout.readiness import PRUNED
 from copyhold.policy.ssa.ownership import Live
 from copyhold.policy.ssa.payload import Desired
 from copyhold.policy.state.records import first_record, with_current_producer
-
-_PRUNED = frozenset({Reason.ABSENT, Reason.REPLACED, Reason.TERMINATING, Reason.DELETING})
-
-_TRANSIENT = dict.fromkeys(
-    (
-        Reason.AWAITING_RESTORE,
-        Reason.CONFIRMATION_PENDING,
-        Reason.CONTESTED,
-        Reason.KIND_UNKNOWN,
-        Reason.NAMESPACE_MISSING,
-        Reason.PROGRESSING,
-        Reason.PRUNE_BLOCKED,
-        Reason.RECREATE_BLOCKED,
-        Reason.SOURCE_MISSING,  # the role of a binding, which may be a target that is not applied yet
-        Reason.STALE,
-        Reason.TERMINATING,
-        Reason.UNAVAILABLE,
-        Reason.VERSION_GONE,
-        Reason.WAITING,
-    ),
-    Unready.NOT_YET,
-) | dict.fromkeys((Reason.FORBIDDEN, Reason.ACCOUNT_MISSING), Unready.FORBIDDEN)
-"""The reasons that often resolve without an edit of the parent. Every other reason is a failure."""
 
 
 def is_change(decision: Decision) -> bool:
     """Whether the parent wants a manifest that it has neither applied nor attempted. A repair or a retry is not a change."""
     desired = decision.item.desired
     record = decision.item.record
-    if desired is None or (record is not None and record.change is not None and record.change.payload == desired.digest):
+    if desired is None:
+        return False
+    was_attempted = record is not None and record.change is not None and record.change.payload == desired.digest
+    if was_attempted:
         return False
     if decision.reason == Reason.CONDITION_NOT_MET:
         return decision.metadata_only
@@ -72,7 +55,7 @@ def is_withdrawn_by_item(record: Record) -> bool:
 
 def is_pruned(decision: Decision) -> bool:
     """Whether a target that is no longer rendered needs no further write."""
-    return decision.reason in _PRUNED
+    return decision.reason in PRUNED
 
 
 def marked_for_wave(record: Record, number: int) -> list[Record]:
@@ -83,7 +66,9 @@ def marked_for_wave(record: Record, number: int) -> list[Record]:
     """
     change = withdrawal(record) or PendingChange(number)
     skips_waves = record.policy.rollout is Pace.IMMEDIATE or (not record.payload and grants_access(record.key))
-    return [] if skips_waves or change.number != number else [replace(record, change=change._replace(waves=True))]
+    if skips_waves or change.number != number:
+        return []
+    return [replace(record, change=change._replace(waves=True))]
 
 
 class Slot(NamedTuple):
@@ -97,7 +82,7 @@ class Slot(NamedTuple):
 
     @classmethod
     def of(cls, target: Desired | Record) -> Slot:
-        """An item that names another namespace withdraws its target from the previous one."""
+        """The slot of a target. For an item it has the namespace, because a move to another one withdraws the old target."""
         key = target.key
         return cls(target.unit, target.item, key.group, key.kind, key.namespace if target.item else "")
 
@@ -107,12 +92,12 @@ class Waiting:
     """Decides whether a decision waits for a later wave. A shared target changes with the first wave, and is pruned last."""
 
     progress: Progress
-    served: Container[str]  # units
-    tenants: Container[str]  # those that are still in the scope
+    served: Container[str]  # the units that a group is rendered for
+    tenants: Container[str]  # the Tenants that are still in the scope
     groups: Set[str]  # the paths of the groups that the rollout changes
     current_groups: CurrentGroups
-    creates: Container[Slot] = ()  # of the targets whose creation waits
-    halted: Callable[[Decision], bool] | None = None  # `Findings.halted`
+    creates: Container[Slot] = ()  # the slots of the targets whose creation waits
+    halted: Callable[[Decision], bool] | None = None  # whether a target has halted the rollout; None without a halt
 
     def __call__(self, decision: Decision) -> bool:
         """Only changes wait. Nothing waits in a namespace or a Tenant that has left the scope."""
@@ -135,7 +120,10 @@ class Waiting:
         """A unit that has had no wave does not get a target that has halted the rollout, and keeps what that target replaces."""
         unit = decision.source.unit
         position = self.progress.position
-        if self.halted is None or unit not in self.served or unit in position.current or unit in position.earlier:
+        if self.halted is None or unit not in self.served:
+            return False
+        has_had_wave = unit in position.current or unit in position.earlier
+        if has_had_wave:
             return False
         if decision.item.desired is None:
             return Slot.of(decision.source) in self.creates
@@ -144,6 +132,7 @@ class Waiting:
         return is_new and self.halted(decision)
 
     def _apply_waits(self, desired: Desired, record: Record | None) -> bool:
+        """Whether a change of this target would wait. It does not if the target's namespace has moved to another Tenant."""
         if self.groups.isdisjoint(group.path for group in desired.groups):
             return False
         if desired.unit == SHARED:
@@ -152,9 +141,11 @@ class Waiting:
         return not has_new_tenant
 
     def _removal_waits(self, record: Record, *, skips_wave: bool) -> bool:
+        """Whether a removal waits: the rollout has withdrawn the target, or its replacement under another name waits."""
         tenant_has_left = bool(record.tenant) and record.tenant not in self.tenants
         if tenant_has_left:
             return False
+
         is_access = grants_access(record.key) or (skips_wave and is_item_secret(record))
         if is_replaced(record) and not is_access and self.current_groups.is_or_was_immediate(record):
             return True  # the targets that wait for their wave may still use the old name
@@ -183,7 +174,10 @@ def pending_record(decision: Decision, owner: Owner, *, restored: bool) -> Recor
 
     missing = bool(record.uid) and (decision.verb, decision.reason) == (Verb.CREATE, Reason.MISSING)
     drifted = missing or _has_drifted(record, decision.item.live, owner)
-    message = f"another client {'deleted' if missing else 'changed'} it, and the repair" if drifted else "the change"
+    subject = "the change"
+    if drifted:
+        subject = f"another client {'deleted' if missing else 'changed'} it, and the repair"
+
     record = with_current_producer(record, desired)
     return replace(
         record.orphaning() if desired.policy.deletion is Deletion.ORPHAN else record,
@@ -191,75 +185,20 @@ def pending_record(decision: Decision, owner: Owner, *, restored: bool) -> Recor
         item_digest=desired.item_digest,
         ok=(record.ok or record.reason in (Reason.PRUNE_BLOCKED, Reason.CONFIRMATION_PENDING)) and not drifted,
         reason=Reason.ROLLOUT_PENDING,
-        message=f"{message} waits for its wave",
+        message=f"{subject} waits for its wave",
         seen=MissingTarget() if missing else None,
     )
 
 
 def _without_confirmation(record: Record) -> PendingChange | None:
-    """A target is wanted again, so a later removal needs its own confirmation and its own wait."""
+    """The pending change of a target that is wanted again. A later removal needs its own confirmation and its own wait."""
     change = withdrawal(record)
     return record.change if change is None else change._replace(confirmed="", missing="", transfer_since="", next_parents=())
 
 
 def _has_drifted(record: Record, live: Live | None, owner: Owner) -> bool:
+    """Whether another client has changed a field that the parent has applied."""
     if live is None or not record.uid:
         return False
     mine = live.held_by(owner.manager)
     return mine is None or mine.fields != record.entry
-
-
-def affects_wave(record: Record) -> bool:
-    """Whether an unfinished target makes its unit unready. One in a cordoned namespace does not, as that can last for weeks."""
-    return record.policy.rollout is Pace.WAVES and record.reason not in (Reason.ROLLOUT_PENDING, Reason.NAMESPACE_CORDONED)
-
-
-def is_refused(record: Record) -> bool:
-    """Whether a target has not received its manifest, and a retry is unlikely to change that."""
-    return not record.ok and record.reason not in _TRANSIENT and record.reason != Reason.UNHEALTHY
-
-
-def lacks_manifest(record: Record) -> bool:
-    """Whether a target has not received its manifest, for a reason that its item can cause."""
-    is_blocked = not record.ok and record.reason in (Reason.FORBIDDEN, Reason.RECREATE_BLOCKED, Reason.TERMINATING)
-    return not record.uid or is_blocked or is_refused(record)
-
-
-def is_broken(record: Record) -> bool:
-    """Whether a target fails for a reason that its namespace can cause. A refused apply counts for its item, if any."""
-    if record.ok or not affects_wave(record) or (record.item and lacks_manifest(record)):
-        return False
-    return record.reason not in (Reason.UNAVAILABLE, Reason.STALE, Reason.AWAITING_RESTORE)
-
-
-def unready_units(
-    records: RecordIndex,
-    leaving: Iterable[Key],
-    problems: Iterable[tuple[str, Reason]],
-    delayed: Set[Key],
-    may_recover: Callable[[Record], bool],
-    is_ignored: Callable[[Record], bool] = lambda _record: False,
-) -> dict[str, Unready]:
-    """The units that are not Ready, with the reasons. `problems` are the render problems, by unit.
-
-    The `delayed` targets are about to be removed. That may be the fix, so their earlier failures do not count. No wave waits for
-    another parent. An Unhealthy target that `may_recover` fails only after the timeout.
-    """
-    done = _PRUNED | {Reason.HANDOVER_PENDING}
-    unready: dict[str, Unready] = {}
-    for key in leaving:
-        record = records[key]
-        if record.reason in done or record.unit == SHARED or is_ignored(record):
-            continue
-        if affects_wave(record) or key in delayed:
-            unready[record.unit] = Unready.NOT_YET
-
-    failed = list(problems)
-    for key, record in records.failed.items():
-        if key not in delayed and affects_wave(record) and not is_ignored(record):
-            recovering = record.reason == Reason.UNHEALTHY and may_recover(record)
-            failed.append((record.unit, Reason.PROGRESSING if recovering else record.reason))
-
-    for unit, reason in failed:
-        unready[unit] = max(unready.get(unit, Unready.NOT_YET), _TRANSIENT.get(reason, Unready.FAILED))
-    return unready

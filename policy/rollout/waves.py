@@ -1,4 +1,9 @@
-"""Divides the units of a parent into stages, and the waiting units of each stage into waves."""
+"""Divides the units of a parent into stages, and the waiting units of each stage into waves.
+
+A *stage* selects units by their labels: first the canaries, then each entry of `spec.rollout.stages`, and then a nameless stage
+with all the rest. A *wave* is up to `batchSize` units of one stage, which get a change together.
+A *manual* stage starts only after a user has promoted it.
+"""
 
 from collections.abc import Collection, Iterator, Mapping
 from math import ceil
@@ -34,20 +39,26 @@ class Fleet:
         """The fleet after a plan of some units. `served` has the labels of those that a group is rendered for."""
         found: dict[Stage, list[str]] = {stage: [] for stage in self.members}
         for unit, labels in served.items():
-            next(units for stage, units in found.items() if not stage.selector or stage.selector.matches(labels)).append(unit)
+            for stage, stage_units in found.items():
+                if not stage.selector or stage.selector.matches(labels):
+                    stage_units.append(unit)
+                    break
         members = {stage: _replace_units(units, planned, found[stage]) for stage, units in self.members.items()}
         return Fleet(self.spec, _replace_units(self.units, planned, served), members)
 
     @property
     def hints(self) -> tuple[str, ...]:
         """A warning for each selector that has no effect."""
-        empty = (stage for stage, units in self.members.items() if stage.name and self.units and not units)
-        return tuple(
-            f"the stage {stage.name} of spec.rollout.stages has no members: check its selector"
-            if stage in self.spec.stages
-            else "spec.rollout.canary selects nothing"
-            for stage in empty
-        )
+        hints = []
+        for stage, units in self.members.items():
+            selects_nothing = stage.name and self.units and not units
+            if not selects_nothing:
+                continue
+            if stage in self.spec.stages:
+                hints.append(f"the stage {stage.name} of spec.rollout.stages has no members: check its selector")
+            else:
+                hints.append("spec.rollout.canary selects nothing")
+        return tuple(hints)
 
     def stage_of(self, units: Units) -> Stage:
         """The first stage that has one of these units, or else the last stage."""
@@ -58,30 +69,36 @@ class Fleet:
 
         That is the last manual stage up to theirs. Otherwise a namespace that its selector misses would need no promotion.
         """
-        gates = [stage.name for stage in list(self.members)[: self.rank(units) + 1] if stage.manual]
-        return gates[-1] if units and gates and gates[-1] not in promoted else ""
+        manual = [stage.name for stage in list(self.members)[: self.rank(units) + 1] if stage.manual]
+        if not units or not manual:
+            return ""
+        return "" if manual[-1] in promoted else manual[-1]
 
     def rank(self, units: Units) -> int:
-        """The position of `stage_of`."""
+        """The index of the first stage that has one of these units, or else of the last stage."""
         found = (at for at, members in enumerate(self.members.values()) if not members.isdisjoint(units))
         return next(found, len(self.members) - 1)
 
     def batch_size(self, stage: Stage) -> int:
         """The number of units in a wave of this stage."""
-        size, of = (stage.batch_size, self.members[stage]) if stage.batch_size else (self.spec.batch_size, self.units)
-        return size if isinstance(size, int) else max(ceil(len(of) * int(size.removesuffix("%")) / 100), 1)
+        size = stage.batch_size or self.spec.batch_size
+        if isinstance(size, int):
+            return size
+        base = self.members[stage] if stage.batch_size else self.units  # what the percentage refers to
+        return max(ceil(len(base) * int(size.removesuffix("%")) / 100), 1)
 
     def waves(self, pending: Units, first: Units = frozenset(), overdue: Units = frozenset()) -> Iterator[Units]:
         """Stage by stage: the `first` units in waves of their own, then the `overdue` ones, and then the others by name."""
-        for part, size in self._parts(pending, first):
-            ordered = sorted(part & overdue) + sorted(part - overdue)
+        for segment, size in self._segments(pending, first):
+            ordered = sorted(segment & overdue) + sorted(segment - overdue)
             yield from (frozenset(ordered[at : at + size]) for at in range(0, len(ordered), size))
 
     def wave_count(self, pending: Units, first: Units = frozenset()) -> int:
         """The number of `waves`, without sorting the units."""
-        return sum(ceil(len(part) / size) for part, size in self._parts(pending, first))
+        return sum(ceil(len(segment) / size) for segment, size in self._segments(pending, first))
 
-    def _parts(self, pending: Units, first: Units) -> Iterator[tuple[Units, int]]:
+    def _segments(self, pending: Units, first: Units) -> Iterator[tuple[Units, int]]:
+        """The sets of pending units that never share a wave, in order, each with the size of its waves."""
         for stage, members in self.members.items():
             waiting = members & pending
             size = self.batch_size(stage)

@@ -1,4 +1,8 @@
-"""Warns about a rollout that would not notice crashing Pods, and says how to inspect the Pods of a halted one."""
+"""Warns about a rollout that would not notice crashing Pods, and says how to inspect the Pods of a halted one.
+
+Without `minReadySeconds`, a Pod that crashes after its start counts as available for a moment. If `spec.rollout.interval` is 0s,
+that moment is enough to send the change to the next namespaces.
+"""
 
 import re
 from collections.abc import Iterable, Iterator
@@ -16,7 +20,7 @@ _STATED_KIND = re.compile(rf"^kind: *[\"']?({'|'.join(WORKLOADS)})\b", re.MULTIL
 def declared_interval_warnings(intent: Intent) -> tuple[str, ...]:
     """The warning for a spec that is not rendered. The `minReadySeconds` of a copy's source is unknown."""
     groups = (group for group in intent.groups if group.policy.rollout is Pace.WAVES)
-    return interval_warnings(intent, (manifest for group in groups for manifest in _declared(group)))
+    return interval_warnings(intent, (manifest for group in groups for manifest in _declared_manifests(group)))
 
 
 def planned_interval_warnings(intent: Intent, plan: Plan) -> tuple[str, ...]:
@@ -25,7 +29,8 @@ def planned_interval_warnings(intent: Intent, plan: Plan) -> tuple[str, ...]:
     return interval_warnings(intent, (target.manifest for target in targets if target.policy.rollout is Pace.WAVES))
 
 
-def _declared(group: Group) -> Iterator[Manifest]:
+def _declared_manifests(group: Group) -> Iterator[Manifest]:
+    """The manifests that a group states. For a copy or a template, only the kind is known."""
     yield from group.targets
     yield from ({"kind": query.kind} for query in group.copies)
     if "minReadySeconds" not in group.template:
@@ -33,7 +38,7 @@ def _declared(group: Group) -> Iterator[Manifest]:
 
 
 def interval_warnings(intent: Intent, manifests: Iterable[Manifest]) -> tuple[str, ...]:
-    """The warning for these manifests."""
+    """The warning if the rollout has no interval, and one of these manifests is a workload without `minReadySeconds`."""
     if intent.rollout is None or intent.rollout.interval:
         return ()
     kinds = sorted({manifest["kind"] for manifest in manifests if _is_available_at_once(manifest)})

@@ -1,9 +1,12 @@
-"""Converts records to the items of `status.processedItems`, and back."""
+"""Converts records to the items of `status.processedItems`, and back.
+
+A small inventory is stored in this form, which users can read. Here, an *item* is one entry of that list.
+"""
 
 from collections.abc import Iterable
 from sys import intern
 
-from copyhold.apis.intent import Pace
+from copyhold.apis.intent import Pace, Policy
 from copyhold.apis.meta import Key, Manifest, Ref
 from copyhold.apis.reasons import CHECKS, Reason
 from copyhold.apis.record import Record
@@ -51,7 +54,6 @@ def records_of(items: Iterable[Manifest]) -> dict[Key, Record]:
 
 def _item(record: Record, limit: int) -> Manifest:
     ref = record.ref
-    policy = record.policy
     item = non_empty(
         group=ref.group,
         version=ref.version,
@@ -92,72 +94,83 @@ def _item(record: Record, limit: int) -> Manifest:
         gone=record.gone,
         account=record.account,
     )
-    item["status"]["policy"] = {
+    item["status"]["policy"] = _stored_policy(record.policy)
+    if record.change:
+        item["change"] = encode_change(record.change)
+    return item
+
+
+def _stored_policy(policy: Policy) -> Manifest:
+    stored: Manifest = {
         "creation": str(policy.creation),
         "protect": policy.protect,
         "force": policy.force,
         "deletion": str(policy.deletion),
-    } | ({"rollout": str(policy.rollout)} if policy.rollout is Pace.IMMEDIATE else {})
+    }
+    if policy.rollout is Pace.IMMEDIATE:
+        stored["rollout"] = str(policy.rollout)
     if policy.confirm_deletion:
-        item["status"]["policy"]["confirmDeletion"] = True
+        stored["confirmDeletion"] = True
     if policy.disposable:
-        item["status"]["policy"]["disposable"] = True
+        stored["disposable"] = True
     if policy.until:
-        item["status"]["policy"]["until"] = policy.until
-    return item | {"change": encode_change(record.change)} if record.change else item
+        stored["until"] = policy.until
+    return stored
 
 
 def _record_of(item: Manifest) -> Record:
+    """Parse one item. Texts that many records share are interned, to save memory."""
     status = item["status"]
-    text = item.get
+    get = item.get
     policy = status["policy"]
     immediate = policy.get("rollout") == Pace.IMMEDIATE
     choices = immediate, policy.get("confirmDeletion", False), policy.get("disposable", False)
     record = Record(
-        ref=Ref(*map(intern, (text("group", ""), text("version", ""), item["kind"], text("namespace", ""), item["name"]))),
-        resource=intern(text("resource", "")),
+        ref=Ref(*map(intern, (get("group", ""), get("version", ""), item["kind"], get("namespace", ""), item["name"]))),
+        resource=intern(get("resource", "")),
         cluster_scoped=status.get("clusterScoped", False),
-        unit=intern(text("unit", "")),
-        tenant=intern(text("tenant", "")),
+        unit=intern(get("unit", "")),
+        tenant=intern(get("tenant", "")),
         policy=shared_policy(policy["creation"], policy["protect"], policy["force"], policy["deletion"], *choices),
         account=intern(status.get("account", "")),
-        uid=text("uid", ""),
+        uid=get("uid", ""),
         created=status.get("created", False),
         pending=status.get("pending", False),
-        payload=text("payload", ""),
-        item_digest=text("itemDigest", ""),
+        payload=get("payload", ""),
+        item_digest=get("itemDigest", ""),
         sharers=unpack_sharers(item["sharers"]) if "sharers" in item else None,
         restart=unpack_restart(item["restart"]) if "restart" in item else None,
         exclusive=unpack_digests(item["exclusive"]) if "exclusive" in item else None,
-        scope=intern(text("scope", "")),
-        baseline=text("baseline", ""),
-        fields=unpack_fields(text("fields", "")),
-        seen=unpack_seen(text("seen", "")),
+        scope=intern(get("scope", "")),
+        baseline=get("baseline", ""),
+        fields=unpack_fields(get("fields", "")),
+        seen=unpack_seen(get("seen", "")),
         last_apply=intern(status.get("lastApply", "")),
         ok=status["status"] == "True",
         reason=_reason_of(status),
         message=status.get("message", ""),
         gone=status.get("gone", ""),
         change=decode_change(item["change"]) if "change" in item else None,
-        group_id=intern(text("resourceGroup", "")),
-        item=text("item", ""),
-        basis=intern(text("basis", "")),
-        generated=text("generated", False),
-        original=text("original", False),
-        templated=text("templated", False),
-        selected=text("selected", False),
-        delayed=text("delayed", False),
-        note=intern(text("note", "")),
+        group_id=intern(get("resourceGroup", "")),
+        item=get("item", ""),
+        basis=intern(get("basis", "")),
+        generated=get("generated", False),
+        original=get("original", False),
+        templated=get("templated", False),
+        selected=get("selected", False),
+        delayed=get("delayed", False),
+        note=intern(get("note", "")),
         people=unpack_people(item["people"]) if "people" in item else None,
     )
     return with_until(record, policy["until"]) if "until" in policy else record
 
 
 def _reason_of(status: Manifest) -> Reason:
+    """The reason of a record. One that is stored as PruneBlocked may name a more exact reason in `check`."""
     reason = parse_reason(status["reason"])
     if reason is not Reason.PRUNE_BLOCKED:
         return reason
-    return next((each for each, check in CHECKS.items() if check == status.get("check")), reason)
+    return next((exact for exact, check in CHECKS.items() if check == status.get("check")), reason)
 
 
 def ready_status(record: Record) -> str:

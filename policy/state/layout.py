@@ -1,8 +1,13 @@
-"""Chooses how many shards an inventory has and which one stores a record, and reads that layout from a status."""
+"""Chooses how many shards an inventory has and which one stores a record, and reads that layout from a status.
+
+A small inventory is *inline*: the status lists its records. A larger one is split into shards, each of which is one TargetRecord.
+A *fan-out* is a reconcile that creates many targets, such as the first one of a parent for 5,000 namespaces.
+"""
 
 import re
 from collections import Counter
 from enum import StrEnum
+from math import ceil
 
 from copyhold.apis.meta import Key, Manifest
 from copyhold.apis.record import Record
@@ -56,14 +61,14 @@ class Layout:
     def split(self, records: Records) -> dict[int, dict[Key, Record]]:
         """The records of each shard, including the empty shards."""
         parts: dict[int, dict[Key, Record]] = {number: {} for number in self.numbers()}
-        known: dict[str, int] = {}
+        by_namespace: dict[str, int] = {}
         for key, record in records.items():
             if self.by is ShardBy.NAME:
                 parts[self.number(key)][key] = record
                 continue
-            number = known.get(key.namespace)
+            number = by_namespace.get(key.namespace)
             if number is None:
-                number = known[key.namespace] = self.number(key)
+                number = by_namespace[key.namespace] = self.number(key)
             parts[number][key] = record
         return parts
 
@@ -80,9 +85,11 @@ def choose(
 
     `inline` is False for kinds whose status has no field for items. They use shards from the first record on. During a fan-out,
     the shards are sized for the `expected` number of records, so that they do not double repeatedly.
+    With `any_count`, the records stay inline whatever their number. `in_waves` is True during a rollout.
     """
     count = len(records)
-    if count == 0 or (inline and (any_count or fits_inline(max(count, expected)))):
+    stays_inline = inline and (any_count or fits_inline(max(count, expected)))
+    if count == 0 or stays_inline:
         return Layout()
     shards = shards_for(current, max(count, expected), in_waves=in_waves)
     # Return to a split by namespace only if it would be even, so that the layout does not flap at the limit.
@@ -93,16 +100,18 @@ def choose(
 def shards_for(current: Layout, count: int, *, in_waves: bool) -> int:
     """The number of shards for `count` records."""
     size = WAVE_SHARD if in_waves else SHARD
-    needed = _power_of_two(-(-count // size))
-    return current.shards if needed <= current.shards and 4 * count >= size * current.shards else needed
+    needed = _power_of_two(ceil(count / size))
+    is_a_quarter_full = 4 * count >= size * current.shards
+    return current.shards if needed <= current.shards and is_a_quarter_full else needed
 
 
 def shard_order(namespace: str) -> str:
     """A sort key that keeps the namespaces of each shard together, for any number of shards."""
-    return f"{stable_hash(namespace):064b}"[::-1]
+    return f"{stable_hash(namespace):064b}"[::-1]  # the lowest bits choose the shard, so they come first
 
 
 def _largest(shards: int, records: Records) -> int:
+    """The number of records in the largest shard, if they are split by namespace."""
     layout = Layout(shards)
     sizes: Counter[int] = Counter()
     for namespace, count in Counter(key.namespace for key in records).items():

@@ -1,6 +1,13 @@
 """Packs the typed parts of a record into the strings that the status and the shards store, and unpacks them.
 
 An absent part is the empty string. Any stored text is packed again unchanged, even one that another release has written.
+
+| Part | Stored forms |
+| --- | --- |
+| `fields`: what the parent owned after its apply | `DIGEST`, `ENTRY+EXCEPTIONS`, `ENDING/DIGEST` |
+| `seen`: what the reason depends on | `PAYLOAD:VERSION:FORCING`, `DIGEST`, `generation N`, `Missing` |
+| `restart` | `DIGEST:STAGE:VERSION:WITNESSES`, without trailing colons |
+| `exclusive`, `people`, `sharers` | entries with spaces between them |
 """
 
 import re
@@ -88,7 +95,7 @@ def unpack_restart(text: str) -> Restart | None:
     """Parse `Record.restart`. An unknown stage counts as done."""
     if text == "":
         return None
-    digest, stage, version, count, *_ = (text + ":::").split(":")
+    digest, stage, version, count, *_ = (text + ":::").split(":")  # empty parts at the end are not stored
     witnesses = int(count) if _NUMBER.fullmatch(count) else None
     restart = Restart(digest, _STAGES.get(stage, Stage.DONE), version, witnesses)
     return restart if pack_restart(restart) == text else restart._replace(unknown_text=text)

@@ -1,12 +1,19 @@
-"""Computes a target's inventory record before a write, after a failed write, and after a decision that wrote nothing."""
+"""Computes a target's inventory record before a write, after a failed write, and after a decision that wrote nothing.
+
+- Before the first write: `pending_record`, so that a crash cannot leak the object.
+- After a successful apply: `applied_record`.
+- After a failure, or without a write: `settle`, which has one branch for each reason of the decision.
+
+`ok` is whether the target counts as Ready. A record has a `uid` only while the object is known to be the parent's.
+"""
 
 from dataclasses import replace
 from datetime import datetime
 from operator import attrgetter
 
-from copyhold.apis.advice import advised, plain_text, prefixed, remedy_of
+from copyhold.apis.advice import plain_text, remedy_of
 from copyhold.apis.intent import Creation
-from copyhold.apis.problems import Conflict, Forbidden, Gone, Invalid, Problem, Rejected, Stale, TooLarge
+from copyhold.apis.problems import Conflict, Forbidden, Gone, Invalid, Problem, Stale
 from copyhold.apis.reasons import KEPT, Reason
 from copyhold.apis.record import MESSAGE_LIMIT, SHARED, Record
 from copyhold.policy.cel.conditions import uses_now
@@ -15,17 +22,16 @@ from copyhold.policy.kube.timestamps import format_time
 from copyhold.policy.plan.comparison import OLD_KEYS, keeps_keys, yielding_fields
 from copyhold.policy.plan.conflicts import TRIED, conflict_basis
 from copyhold.policy.plan.decision import Decision, Item, Owner, Verb
-from copyhold.policy.plan.ownership.precedence import locks, sharing_note
-from copyhold.policy.plan.ownership.provenance import deleted_parents, is_managed
+from copyhold.policy.plan.ownership.precedence import sharing_note
+from copyhold.policy.plan.ownership.provenance import is_managed
 from copyhold.policy.plan.ownership.takeovers import takeover_note, was_taken
 from copyhold.policy.plan.peers import Proof
-from copyhold.policy.plan.remedies import field_taken_remedy, left_behind_message
 from copyhold.policy.plan.subjects import recorded_people
 from copyhold.policy.ssa.ownership import Live
 from copyhold.policy.ssa.payload import Desired
+from copyhold.policy.state.failure_messages import failure_message
 from copyhold.policy.wording.lists import some
 
-OTHER_CLIENTS = "fields of other clients may be the cause: correct them in the live object, or correct the target"
 DELETED_NAMESPACE = "if the namespace has been deleted, the caller needs get on namespaces to see that"
 
 _RENDERING = (
@@ -43,6 +49,7 @@ _RENDERING = (
 )
 """The fields that a record takes from each rendering, even without an apply."""
 
+# These read the fields of a record or a `Desired` as one tuple, which is fast to compare.
 _RENDERED = attrgetter(*_RENDERING)
 _SETTLED = attrgetter(*_RENDERING, "policy", "ok", "reason", "message", "seen", "pending", "note")
 
@@ -152,6 +159,8 @@ def applied_record(decision: Decision, owner: Owner, live: Live, now: datetime) 
         ok=True,
         reason=Reason.SUCCEEDED,
     )
+
+    # The apply may have left fields as they were, which the reason then reports.
     if mine is not None and keeps_keys(mine, desired):
         record = replace(record, reason=Reason.KEPT_SINCE_UPGRADE, message=OLD_KEYS)
     if mine is not None and decision.left_out is Reason.OVERRIDDEN:
@@ -176,6 +185,7 @@ def _is_original(decision: Decision, desired: Desired, live: Live | None) -> boo
 
 
 def _note(decision: Decision, owner: Owner, live: Live | None) -> str:
+    """The note about the fields that the target shares with a local parent, or that a takeover has left with other clients."""
     if decision.item.lower and (note := sharing_note(decision.item, live, owner)):
         return _cut(note)
     may_have_taken = decision.created and owner.traits.has_groups and not decision.item.higher
@@ -194,17 +204,19 @@ def joined_record(decision: Decision, owner: Owner, problem: Conflict, live: Liv
 
 
 def _settle_unwanted(decision: Decision, owner: Owner) -> Record | None:
+    """The record of a target that is no longer rendered, and was not removed by this decision. None if it is absent."""
     record = decision.item.record
     if decision.reason in (Reason.ABSENT, Reason.REPLACED) or record is None:
         return None
     if decision.reason == Reason.UNRESOLVED:
         return _settle_unresolved(record, decision.item.condition, owner)
 
-    waits = decision.reason in (Reason.TERMINATING, Reason.DELETING)
-    if waits and (owner.blocks_namespace or decision.key in owner.blocks):
+    is_being_deleted = decision.reason in (Reason.TERMINATING, Reason.DELETING)
+    if is_being_deleted and (owner.blocks_namespace or decision.key in owner.blocks):
         return None  # otherwise the parent would delay the deletion of its namespace, or of that very target
-    postponed = decision.reason == Reason.ROLLOUT_PENDING and (record.ok or record.reason == Reason.PRUNE_BLOCKED)
-    return replace(failed(record, decision.reason, decision.message), ok=waits or postponed or decision.reason in KEPT)
+    waits_for_wave = decision.reason == Reason.ROLLOUT_PENDING and (record.ok or record.reason == Reason.PRUNE_BLOCKED)
+    ok = is_being_deleted or waits_for_wave or decision.reason in KEPT
+    return replace(failed(record, decision.reason, decision.message), ok=ok)
 
 
 def _settle_unresolved(record: Record, read_problem: bool | Problem, owner: Owner) -> Record | None:
@@ -236,46 +248,50 @@ def _never_created(record: Record, read_problem: bool | Problem) -> bool:
 
 
 def _settle_desired(decision: Decision, desired: Desired, owner: Owner) -> Record | None:
+    """The record of a rendered target that was not written."""
     item = decision.item
     live = decision.item.live
     record = item.record or first_record(desired)
     policy = desired.policy.kept
     rendered = _RENDERED(desired)
     note = _note(decision, owner, live)
+    # The values of `_SETTLED` in a record that has succeeded, and has nothing else to report.
     settled = (*rendered, policy, True, Reason.SUCCEEDED, "", None, False, note)
     if decision.reason == Reason.UNCHANGED and _SETTLED(record) == settled and not item.overrides:
         return record  # the usual case in a resync: a copy would cost time, and memory beside the stored record
 
-    placed = replace(record, **dict(zip(_RENDERING, rendered, strict=True)), note=note, delayed=False)
+    current = replace(record, **dict(zip(_RENDERING, rendered, strict=True)), note=note, delayed=False)
     if record.policy.creation is not policy.creation and decision.reason in (Reason.UNCHANGED, Reason.CONDITION_NOT_MET):
-        placed = replace(placed, original=_is_original(decision, desired, live))
+        current = replace(current, original=_is_original(decision, desired, live))
+
     match decision.reason:
         case Reason.UNCHANGED if owner.temporary and record.reason in (Reason.SUPERSEDED, Reason.CONTESTED):
-            return placed
+            return current
         case Reason.UNCHANGED:
-            unchanged = replace(placed, policy=policy, ok=True, reason=Reason.SUCCEEDED, message="", seen=None, pending=False)
+            unchanged = replace(current, policy=policy, ok=True, reason=Reason.SUCCEEDED, message="", seen=None, pending=False)
             return _with_override_message(unchanged, item) if record.has_yielded else unchanged
         case Reason.CLEANED_UP:
-            return replace(placed, policy=policy, pending=False, ok=True, reason=decision.reason, message=decision.message)
+            return replace(current, policy=policy, pending=False, ok=True, reason=decision.reason, message=decision.message)
         case Reason.KEPT_SINCE_UPGRADE:
-            return replace(placed, pending=False, ok=True, reason=decision.reason, message=decision.message)
+            return replace(current, pending=False, ok=True, reason=decision.reason, message=decision.message)
         case Reason.RESTORED if live is not None:
             # Without a payload, the manifest is applied as soon as the instance starts to sync.
             payload = "" if desired.write_options.once else desired.digest
-            return replace(placed, uid=live.uid, payload=payload, pending=False, ok=True, reason=decision.reason, message="")
+            return replace(current, uid=live.uid, payload=payload, pending=False, ok=True, reason=decision.reason, message="")
         case Reason.CONDITION_NOT_MET:
-            return _after_unmet_condition(decision, desired, placed, owner)
+            return _after_unmet_condition(decision, desired, current, owner)
         case Reason.TERMINATING if item.namespace_terminating:
             if not record.uid:
                 return None  # it was never created, so there is nothing to prune
-            return replace(placed, ok=True, reason=decision.reason, message="")
+            return replace(current, ok=True, reason=decision.reason, message="")
         case Reason.FOREIGN | Reason.PROTECTED | Reason.TAKEN_OVER | Reason.FIELD_TAKEN | Reason.CONTROLLER_TAKEN:
-            return _after_conflict(decision, desired, placed, owner)
+            return _after_conflict(decision, desired, current, owner)
         case _:
-            return failed(placed, decision.reason, decision.message)
+            return failed(current, decision.reason, decision.message)
 
 
 def _after_unmet_condition(decision: Decision, desired: Desired, record: Record, owner: Owner) -> Record:
+    """The record of a target that is not applied, because its `policy.condition` is false."""
     live = decision.item.live
     if not owner.traits.in_controller and _has_applied(record, desired, live):
         # After `object == null` has created the object, the next call writes no status.
@@ -321,6 +337,7 @@ def _has_applied(record: Record, desired: Desired, live: Live | None) -> bool:
 
 
 def _after_failure(decision: Decision, owner: Owner, problem: Problem) -> Record | None:
+    """The record after a failed write. A write into a terminating namespace is usually no failure."""
     desired = decision.item.desired
     if desired is None:
         record = decision.item.record
@@ -332,13 +349,14 @@ def _after_failure(decision: Decision, owner: Owner, problem: Problem) -> Record
 
 
 def _failed_record(decision: Decision, desired: Desired, owner: Owner, problem: Problem) -> Record:
+    """The record of a rendered target whose write has failed. It is pending if that write may have created the object."""
     record = decision.item.record or first_record(desired)
     live = decision.item.live
     conflict = None
     if problem.reason in TRIED and live is not None:
         conflict = conflict_basis(desired, live, decision.item.transfer_from)
 
-    message = _failure_message(problem, decision.item, desired, owner)
+    message = failure_message(problem, decision.item, desired, owner)
     return replace(
         failed(with_current_producer(record, desired), _failure_reason(problem), message),
         account=record.account or owner.account,
@@ -362,41 +380,6 @@ def _adds_object(decision: Decision, owner: Owner) -> bool:
 
 def _may_have_landed(problem: Problem) -> bool:
     return bool(getattr(problem, "maybe_done", False))
-
-
-def _failure_message(problem: Problem, item: Item, desired: Desired, owner: Owner) -> str:
-    if isinstance(problem, Gone) and problem.what == "namespace":
-        return advised(str(problem), "create the namespace")
-    if _may_be_due_to_clients(problem, item, owner):
-        return advised(str(problem), OTHER_CLIENTS, "; ")
-    if isinstance(problem, Conflict):
-        return _conflict_message(problem, item, desired, owner)
-    return problem.advice
-
-
-def _may_be_due_to_clients(problem: Problem, item: Item, owner: Owner) -> bool:
-    """Whether the server has rejected the merged object, and that object is open to other clients."""
-    is_about_result = isinstance(problem, TooLarge) or (isinstance(problem, Rejected) and not problem.immutable)
-    if not is_about_result or item.live is None:
-        return False
-    mine = item.live.held_by(owner.manager)
-    return mine is None or mine.mark != "created" or not locks(mine, item.key)
-
-
-def _conflict_message(problem: Conflict, item: Item, desired: Desired, owner: Owner) -> str:
-    held = "; ".join(f"{field} is owned by field manager {manager!r}" for field, manager in sorted(problem.fields.items()))
-    if blocking := _blocking_deleted_parents(problem, item, owner):
-        return prefixed(f"{held}: ", left_behind_message(blocking, field_taken_remedy(desired, (), permit=False)))
-    local = [hold.manager for hold in item.lower]
-    return advised(held, field_taken_remedy(desired, problem.fields.values(), permit=owner.temporary, local=local))
-
-
-def _blocking_deleted_parents(problem: Conflict, item: Item, owner: Owner) -> set[str]:
-    """The UIDs of the deleted parents whose field managers own a conflicting field."""
-    if item.live is None or owner.temporary:
-        return set()
-    managers = problem.fields.values()
-    return {uid for uid in deleted_parents(item, item.live, owner) if any(manager.endswith(f"/{uid}") for manager in managers)}
 
 
 def failed(record: Record, reason: Reason, message: str) -> Record:

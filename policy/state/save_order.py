@@ -1,7 +1,9 @@
-"""Saves withdrawals before the changes that they wait for.
+"""Orders the writes of shards, so that withdrawals are saved before the changes that they wait for.
 
-A crash can end a save after any of its shards. If a crash left a change without its withdrawal, the withdrawal would get a higher
-number, and its target would be pruned although the replacement had failed.
+An edit renames a target: the old one is withdrawn, and the new one is a change. Both records get the number of that plan, and
+the old target stays while a change with at least its number is not Ready. A crash can end a save after any of its shards.
+If it left the change without its withdrawal, the withdrawal would get a higher number in the next plan, and its target would be
+pruned although the replacement had failed.
 """
 
 from copyhold.apis.meta import Key
@@ -27,9 +29,9 @@ def shard_writes(before: StoredInventory, plan: WritePlan) -> list[list[ShardWri
             stored = before.parts[shard.name].records
             if withdrawn := _newly_withdrawn(stored, after[shard.name]):
                 records = {**stored, **withdrawn}
-                if records == after[shard.name]:
+                if records == after[shard.name]:  # the shard has no other change, so one write is enough
                     first.append((shard, after.pop(shard.name)))
-                else:
+                else:  # write only the withdrawals now, and the whole shard later
                     first.append((encode(shard.name, shard.number, records), records))
 
     rest = [(shard, after[shard.name]) for shard in plan.puts if shard.name in after]
@@ -41,9 +43,12 @@ def _has_unfinished_change(records: Records) -> bool:
 
 
 def _newly_withdrawn(before: Records, after: Records) -> dict[Key, Record]:
-    return {key: record for key, record in after.items() if _number(record) and not _number(before.get(key))}
+    return {
+        key: record for key, record in after.items() if _withdrawal_number(record) and not _withdrawal_number(before.get(key))
+    }
 
 
-def _number(record: Record | None) -> int:
+def _withdrawal_number(record: Record | None) -> int:
+    """The number of the plan that has withdrawn a target, or 0."""
     change = withdrawal(record)
     return change.number if change else 0

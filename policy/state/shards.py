@@ -1,4 +1,11 @@
-"""Encodes records as the compressed data of one TargetRecord, a shard, and decodes them."""
+"""Encodes records as the compressed data of one TargetRecord, a shard, and decodes them.
+
+The data is compressed JSON, in base64. It has one list for each field, with one value for each record:
+
+- `columns`: the fields of `_COLUMNS`, and the booleans as bits of one number. The first `TABLED` hold indexes into `strings`.
+- The keys of `_DENSE`: further columns, which are left out if they are empty.
+- The keys of `_SPARSE`, `changes` and `ends`: pairs of a record's position and its value, for fields that few records have.
+"""
 
 from base64 import b64decode, b64encode
 from binascii import Error as Base64Error
@@ -68,6 +75,7 @@ _COLUMNS = (
     # The column of flags is inserted here.
     *("ref.name", "uid", "payload", "fields", "seen", "last_apply", "gone"),
 )
+_MESSAGE = _COLUMNS.index("message")
 _FIELDS = _COLUMNS.index("fields")
 _SEEN = _COLUMNS.index("seen")
 
@@ -96,8 +104,8 @@ _SPARSE = {
 _DENSE = {"groups": "group_id", "items": "item", "bases": "basis"}
 """The texts that either most records have or none, by their keys in a shard."""
 
-_FLAGS = {"cluster_scoped": 1, "created": 2, "pending": 4, "ok": 8}
-_FLAGS |= {"generated": 256, "original": 512, "templated": 1024, "selected": 2048, "delayed": 4096}
+_FLAGS = {"cluster_scoped": 1 << 0, "created": 1 << 1, "pending": 1 << 2, "ok": 1 << 3}
+_FLAGS |= {"generated": 1 << 8, "original": 1 << 9, "templated": 1 << 10, "selected": 1 << 11, "delayed": 1 << 12}
 """The bits of `_flags` that are fields of a record. The others belong to its policy."""
 
 
@@ -114,27 +122,36 @@ def _sparse_texts(sparse: _Sparse, records: Sequence[Record]) -> list[tuple[int,
 def encode(name: str, number: int, records: Records) -> Shard:
     """Encode records as a shard. The result does not depend on their order."""
     ordered = [records[key] for key in sorted(records)]
-    limit = message_limit(ordered)
-    # The rows are stored by column, because similar values next to each other compress best.
-    columns = [list(map(attrgetter(name), ordered)) for name in _COLUMNS] if ordered else []
-    table: dict[str, int] = {}
-    if ordered:
-        columns[TABLED - 1] = [message and cut(message, limit) for message in columns[TABLED - 1]]
-        columns[_FIELDS] = [value if type(value) is str else pack_fields(value) for value in columns[_FIELDS]]
-        columns[_SEEN] = [pack_seen(seen) if seen else "" for seen in columns[_SEEN]]
-        table = {text: at for at, text in enumerate(dict.fromkeys(chain.from_iterable(zip(*columns[:TABLED], strict=True))))}
-        columns[:TABLED] = [*(list(map(table.__getitem__, column)) for column in columns[:TABLED]), list(map(_flags, ordered))]
-    dense = {key: list(map(attrgetter(field), ordered)) for key, field in _DENSE.items()}
-    rare = {  # earlier releases ignore them
-        "changes": [(at, encode_change(record.change)) for at, record in enumerate(ordered) if record.change],
-        "ends": [(at, record.policy.until) for at, record in enumerate(ordered) if record.policy.until],
-        **{key: _sparse_texts(sparse, ordered) for key, sparse in _SPARSE.items()},
+    strings, columns = _encode_columns(ordered) if ordered else ([], [])
+    raw = orjson.dumps({"format": FORMAT, "strings": strings, "columns": columns} | _encode_optional(ordered))
+    return Shard(name, number, len(ordered), _digest(raw), b64encode(compress(raw, LEVEL)).decode())
+
+
+def _encode_columns(records: Sequence[Record]) -> tuple[list[str], list[list[Any]]]:
+    """The table of strings, and the columns. Similar values next to each other compress best."""
+    limit = message_limit(records)
+    columns = [list(map(attrgetter(name), records)) for name in _COLUMNS]
+    columns[_MESSAGE] = [message and cut(message, limit) for message in columns[_MESSAGE]]
+    columns[_FIELDS] = [value if type(value) is str else pack_fields(value) for value in columns[_FIELDS]]
+    columns[_SEEN] = [pack_seen(seen) if seen else "" for seen in columns[_SEEN]]
+
+    # Number the distinct strings row by row, and replace them with their numbers.
+    rows = zip(*columns[:TABLED], strict=True)
+    table = {text: index for index, text in enumerate(dict.fromkeys(chain.from_iterable(rows)))}
+    indexes = [list(map(table.__getitem__, column)) for column in columns[:TABLED]]
+    return list(table), [*indexes, list(map(_flags, records)), *columns[TABLED:]]
+
+
+def _encode_optional(records: Sequence[Record]) -> Manifest:
+    """The keys that a shard has only if a record has a value for them. Earlier releases ignore them."""
+    dense = {key: list(map(attrgetter(name), records)) for key, name in _DENSE.items()}
+    optional = {
+        "changes": [(at, encode_change(record.change)) for at, record in enumerate(records) if record.change],
+        "ends": [(at, record.policy.until) for at, record in enumerate(records) if record.policy.until],
+        **{key: _sparse_texts(sparse, records) for key, sparse in _SPARSE.items()},
         **{key: texts for key, texts in dense.items() if any(texts)},
     }
-    raw = orjson.dumps(
-        {"format": FORMAT, "strings": list(table), "columns": columns} | {key: rare[key] for key in rare if rare[key]}
-    )
-    return Shard(name, number, len(ordered), _digest(raw), b64encode(compress(raw, LEVEL)).decode())
+    return {key: values for key, values in optional.items() if values}
 
 
 def decode(shard: Shard) -> dict[Key, Record]:
@@ -181,13 +198,20 @@ def _flags(record: Record) -> int:
 
 
 def _policy(creation: str, deletion: str, flags: int) -> Policy:
-    choices = bool(flags & 64), bool(flags & 128), bool(flags & 8192)
-    return shared_policy(creation, bool(flags & 16), bool(flags & 32), deletion, *choices)
+    """The policy of a record, from the bits that `_flags` has set."""
+    protect = bool(flags & 1 << 4)
+    force = bool(flags & 1 << 5)
+    immediate = bool(flags & 1 << 6)
+    confirms = bool(flags & 1 << 7)
+    disposable = bool(flags & 1 << 13)
+    return shared_policy(creation, protect, force, deletion, immediate, confirms, disposable)
 
 
 def _records(body: Manifest) -> list[Record]:
     """Build the records column by column, which is faster than row by row."""
-    stored, strings = body["columns"], body["strings"]
+    # 1. Name the stored columns, and look up their strings.
+    stored = body["columns"]
+    strings = body["strings"]
     flags = stored[TABLED]
     tabled = [list(map(strings.__getitem__, indexes)) for indexes in stored[:TABLED]]
     column: dict[str, Sequence[Any]] = dict(zip(_COLUMNS, [*tabled, *stored[TABLED + 1 :]], strict=True))
@@ -195,23 +219,28 @@ def _records(body: Manifest) -> list[Record]:
     if any(len(values) != len(flags) for values in column.values()):
         raise ValueError("the columns differ in length")
 
+    # 2. Convert them to one column for each field of `Record`.
     for name in column.keys() & {"ref.name", "last_apply", "group_id", "basis"}:
         column[name] = list(map(intern, column[name]))
-    column["ref"] = list(map(Ref, *(column[f"ref.{each.name}"] for each in fields(Ref)), strict=True))
+    column["ref"] = list(map(Ref, *(column[f"ref.{member.name}"] for member in fields(Ref)), strict=True))
     column["policy"] = list(map(_policy, column["policy.creation"], column["policy.deletion"], flags, strict=True))
     column["fields"] = unpack_all_fields(column["fields"])
     column["seen"] = [unpack_seen(text) if text else None for text in column["seen"]]
     column["reason"] = list(map(parse_reason, column["reason"]))
     column |= {name: [value & bit != 0 for value in flags] for name, bit in _FLAGS.items()}
     if changes := body.get("changes"):
-        column["change"] = _filled(changes, decode_change, [None] * len(flags))
+        column["change"] = _expand_sparse(changes, decode_change, [None] * len(flags))
     for key, sparse in _SPARSE.items():
         if key in body:
-            column[sparse.field] = _filled(body[key], sparse.unpack, [sparse.absent] * len(flags))
-    return list(map(Record, *(column.get(each.name, repeat(each.default)) for each in fields(Record)), strict=False))
+            column[sparse.field] = _expand_sparse(body[key], sparse.unpack, [sparse.absent] * len(flags))
+
+    # 3. Pass them in the order of the fields. A field without a column has its default.
+    arguments = (column.get(member.name, repeat(member.default)) for member in fields(Record))
+    return list(map(Record, *arguments, strict=False))
 
 
-def _filled(sparse: Iterable[tuple[int, Any]], parse: Callable[[Any], Any], defaults: Sequence[Any]) -> list[Any]:
+def _expand_sparse(sparse: Iterable[tuple[int, Any]], parse: Callable[[Any], Any], defaults: Sequence[Any]) -> list[Any]:
+    """A whole column, from pairs of a position and a stored value."""
     values = list(defaults)
     for at, value in sparse:
         values[at] = parse(value)

@@ -47,7 +47,7 @@ def decode_change(stored: Manifest) -> PendingChange:
 
 
 def with_until(record: Record, until: str) -> Record:
-    """The record with the stored end of its target."""
+    """The record with the stored `policy.until`, the time at which its target ends."""
     parse_time(until)  # raises ValueError, like any other damage
     return replace(record, policy=replace(record.policy, until=until))
 
@@ -69,7 +69,7 @@ def non_empty(**values: str | bool) -> Manifest:
 
 
 def parse_reason(word: str) -> Reason:
-    """Another version may have written an unknown reason. That is harmless, because the reason does not identify the target."""
+    """Parse a stored reason. An unknown one from another version is harmless, because it does not identify the target."""
     return REASONS.get(word, Reason.WAITING)
 
 
@@ -78,16 +78,21 @@ def cut(message: str, limit: int) -> str:
     message = message.encode("utf-8", "replace").decode()
     if _json_size(message) <= limit:
         return message
+
+    # Search for the longest prefix that fits, because a character can take several bytes.
     low = 0
     high = min(len(message), limit)
     while low < high:
         middle = (low + high + 1) // 2
-        low, high = (middle, high) if _json_size(message[:middle] + "…") <= limit else (low, middle - 1)
+        if _json_size(message[:middle] + "…") <= limit:
+            low = middle
+        else:
+            high = middle - 1
     return message[:low] + "…"
 
 
 def _json_size(message: str) -> int:
-    return len(orjson.dumps(message)) - 2
+    return len(orjson.dumps(message)) - 2  # without the quotes
 
 
 def message_limit(records: Iterable[Record]) -> int:

@@ -52,9 +52,9 @@ class StoredInventory:
 class WritePlan:
     """The writes for one change of an inventory, in the order of the fields. `status` has the inventory's status fields."""
 
-    puts: tuple[Shard, ...]
+    puts: tuple[Shard, ...]  # the shards to write
     status: Manifest
-    drops: tuple[str, ...]
+    drops: tuple[str, ...]  # the names of the shards to delete
     stored: StoredInventory = field(repr=False)  # the state after all writes
 
 
@@ -77,15 +77,23 @@ def plan_write(
 ) -> WritePlan:
     """The writes that store `after` for parent `uid`. Only changed shards are written.
 
-    Items take at most `room` bytes. With `any_count`, only that limits their number.
+    `inline` is whether the status of this kind can list records, as items of `processedItems`. Items take at most `room` bytes.
+    With `any_count`, only that limits their number. `expected` is the number of records that the reconcile will reach, and
+    `in_waves` is True during a rollout. Both only size the shards.
     """
-    items = status_items(after.values()) if inline and (any_count or fits_inline(len(after))) else []
+    may_be_inline = inline and (any_count or fits_inline(len(after)))
+    items = status_items(after.values()) if may_be_inline else []
     # Records return from shards to the status only if they need half of the space, so that the layout does not flap.
     fits = stored_size(items) <= (room // 2 if before.layout.shards else room)
     layout = choose(before.layout, after, inline=inline and fits, any_count=any_count, expected=expected, in_waves=in_waves)
     drops = () if layout == before.layout else tuple(sorted(before.parts))
+
     if not layout.shards:
-        return WritePlan((), {"size": len(after)} | ({"processedItems": items} if inline else {}), drops, StoredInventory())
+        status: Manifest = {"size": len(after)}
+        if inline:
+            status["processedItems"] = items
+        return WritePlan((), status, drops, StoredInventory())
+
     puts, stored = _encode_changed(uid, before, layout, layout.split(after))
     failed = {key: record for key, record in after.items() if not record.ok}
     return WritePlan(puts, _index_status(stored, len(after), failed, room if inline else None), drops, stored)
@@ -106,10 +114,12 @@ def plan_update(
     layout = before.layout
     if layout.shards != shards_for(layout, max(len(after), expected), in_waves=in_waves):
         return None
-    if layout.by is ShardBy.NAME and expected:
+    if layout.by is ShardBy.NAME and expected:  # `choose` may return to a split by namespace
         return None
     plan = plan_shards(uid, before, after, changed)
-    return plan and replace(plan, status=_index_status(plan.stored, len(after), after.failed, room if inline else None))
+    if plan is None:
+        return None
+    return replace(plan, status=_index_status(plan.stored, len(after), after.failed, room if inline else None))
 
 
 def plan_shards(uid: str, before: StoredInventory, after: Records, changed: Collection[Key]) -> WritePlan | None:
@@ -118,7 +128,8 @@ def plan_shards(uid: str, before: StoredInventory, after: Records, changed: Coll
     if not layout.shards or fits_inline(len(after)) or len(changed) > 2 * FULL:
         return None
     if layout.by is ShardBy.NAME and not all(key in after for key in changed):
-        return None
+        return None  # after a removal, a split by namespace may be even again
+
     touched: dict[int, dict[Key, Record]] = {}
     for key in changed:
         if (number := layout.number(key)) not in touched:
@@ -155,6 +166,7 @@ def _index_status(stored: StoredInventory, count: int, failed: Records, room: in
 
 
 def _failed_items(records: Records, room: int) -> list[Manifest]:
+    """The first failed items that fit into `room` bytes. Those that are only progressing come last."""
     listed = (record for record in records.values() if ready_status(record) == "False" and not _is_unsent(record))
     ranked = ((record.reason == Reason.PROGRESSING, record.key) for record in listed)
     items = status_items(records[key] for _, key in nsmallest(MAX_FAILED_ITEMS, ranked))

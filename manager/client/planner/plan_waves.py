@@ -12,6 +12,7 @@ from copyhold.manager.reconcile.plan.proposal import Proposal
 from copyhold.manager.reconcile.plan.survey import Survey
 from copyhold.policy.plan.changes import with_record
 from copyhold.policy.record_index import RecordIndex
+from copyhold.policy.rollout.halt_causes import halted_target_test, with_blocked_changes
 from copyhold.policy.rollout.progress import Phase, Progress, Requests
 from copyhold.policy.rollout.revision import begin
 from copyhold.policy.rollout.steering import command
@@ -27,7 +28,7 @@ def with_waves(report: PlanReport, proposal: Proposal, records: RecordIndex, sur
     parent = report.parent
     stored = Progress.of(parent.status)
     requests = Requests.of(parent.annotations)
-    progress = survey.with_blocked_changes(begin(stored, survey.fleet, survey.revision(stored), requests))
+    progress = with_blocked_changes(survey, begin(stored, survey.fleet, survey.revision(stored), requests))
     waves = tuple(planned_waves(progress, survey.fleet))
     is_stopped = requests.paused or (progress.phase is Phase.HALTED and not progress.is_resumed_by(requests.resume))
     by_unit = _waits_by_unit(waves)
@@ -35,7 +36,7 @@ def with_waves(report: PlanReport, proposal: Proposal, records: RecordIndex, sur
     creates: set[Slot] = set()
     changing: set[str] = set()  # the units in which an apply waits; the removals follow the applies
     tenants = proposal.selection.tenants or (proposal.tenancy.tenants if proposal.tenancy else ())
-    halted = survey.halted(progress, records)
+    halted = halted_target_test(survey, progress, records)
     waits = Waiting(progress, survey.fleet.units, tenants, survey.changing(progress), survey.current_groups, creates, halted)
     withdrawn = {record.key: record for record in survey.withdrawn(stored)}
 

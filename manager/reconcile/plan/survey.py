@@ -36,8 +36,9 @@ from copyhold.policy.rollout.items import (
     with_edited,
     with_outdated,
 )
+from copyhold.policy.rollout.readiness import is_broken, is_refused, lacks_manifest
 from copyhold.policy.rollout.sections import Items
-from copyhold.policy.rollout.targets import is_broken, is_refused, is_withdrawn_by_item, lacks_manifest
+from copyhold.policy.rollout.targets import is_withdrawn_by_item
 from copyhold.policy.ssa.payload import digest_of
 from copyhold.policy.tenancy import served_labels
 

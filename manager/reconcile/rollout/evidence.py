@@ -18,7 +18,7 @@ from copyhold.manager.reconcile.write.restarts import Restarts
 from copyhold.policy.kube.timestamps import parse_time
 from copyhold.policy.rollout.advance import Evidence
 from copyhold.policy.rollout.progress import Phase, Progress, WaitingFor
-from copyhold.policy.rollout.targets import affects_wave, unready_units
+from copyhold.policy.rollout.readiness import affects_wave, unready_units
 
 SOON = 1.0
 """The minimum seconds between two reads of a target. A unit is also read once more this long before its timeout."""

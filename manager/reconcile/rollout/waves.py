@@ -33,15 +33,17 @@ from copyhold.policy.plan.changes import with_record
 from copyhold.policy.plan.decision import Decision
 from copyhold.policy.plan.order import Plan
 from copyhold.policy.plan.postponing.restore import is_restored
-from copyhold.policy.rollout.advance import advance, ends_wave, next_check, time_left, with_joined
+from copyhold.policy.rollout.advance import advance, ends_wave, next_check, with_joined
 from copyhold.policy.rollout.baseline import with_baseline, with_unit_baselines, without_baseline
 from copyhold.policy.rollout.blocked import AccessWaves
+from copyhold.policy.rollout.halt_causes import halted_target_test, with_blocked_changes, with_halt
 from copyhold.policy.rollout.history import with_cause, with_result
 from copyhold.policy.rollout.items import ignore_list, is_on_ignore_list
 from copyhold.policy.rollout.messages import events, wave_event
 from copyhold.policy.rollout.progress import Phase, Progress, Requests
 from copyhold.policy.rollout.revision import begin, is_deferred, is_starving
 from copyhold.policy.rollout.targets import Slot, Waiting, is_withdrawn_in_waves, pending_record
+from copyhold.policy.rollout.unit_failures import time_left
 from copyhold.policy.rollout.waves import Fleet
 from copyhold.policy.tenancy import select
 
@@ -120,8 +122,8 @@ class Waves:
             survey.ignore(survey.ignore_list_for(problems, state.records))
         withdrawn = survey.withdrawn(stored)
         state.put_all({record.key: record for record in withdrawn})
-        progress = survey.with_blocked_changes(begin(stored, survey.fleet, revision, self._requests, superseded=superseded))
-        progress = survey.with_halt(progress, state.records, survey.problems)  # release 0.2.0 stored only the phase
+        progress = with_blocked_changes(survey, begin(stored, survey.fleet, revision, self._requests, superseded=superseded))
+        progress = with_halt(survey, progress, state.records, survey.problems)  # release 0.2.0 stored only the phase
         progress = with_cause(stored, progress, survey.sources, state.parent.generation, self._ctx.clock.now())
 
         # 5. Record the baselines: what the targets and the units had before the rollout.
@@ -246,7 +248,7 @@ class Waves:
         survey.update(survey.batch_of(proposal), units)
         groups = survey.changing(rollout.progress)
         progress = rollout.progress
-        halted = survey.halted(progress, self._state.records)
+        halted = halted_target_test(survey, progress, self._state.records)
         self._waiting = Waiting(
             progress, survey.fleet.units, tenants, groups, survey.current_groups, self._withheld_creates, halted
         )
@@ -299,7 +301,7 @@ class Waves:
 
         # 2. Save the progress, and only then announce it.
         problems = ((failure.unit, failure.group.path) for failure in render_problems(state, rollout))
-        after = with_result(survey.with_halt(after, state.records, problems), ctx.clock.now())
+        after = with_result(with_halt(survey, after, state.records, problems), ctx.clock.now())
         after = replace(after, items=survey.items)
         if after.phase is Phase.COMPLETE:
             after = _with_ignore_list(after, survey.ignore_list_for(list(state.last_plan.all_problems()), state.records))

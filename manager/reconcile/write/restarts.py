@@ -1,4 +1,9 @@
-"""Restarts the workloads that use a target with `policy.restart`, after all writes of a plan. No watch shows their health."""
+"""Restarts the workloads that use a target with `policy.restart`, after all writes of a plan. No watch shows their health.
+
+`add` collects the targets whose restart is not done. `run` then lists the labelled workloads of each namespace,
+patches those that use new data, and records their health. A restart is DUE until the patches are sent. It is AWAITED while
+`policy.wait` checks the health, for which the target is requeued. In a rollout, that lasts until the wave of its unit has passed.
+"""
 
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
@@ -62,22 +67,26 @@ class Restarts:
         self._by_namespace: dict[str, list[_Unfinished]] = {}
 
     def add(self, outcome: Outcome, before: Record | None) -> None:
-        """Note in the record of a target whether its data has changed."""
-        desired, record = outcome.decision.item.desired, outcome.record
+        """Record whether the data of a target has changed, and keep the target for `run` if its restart is not done."""
+        desired = outcome.decision.item.desired
+        record = outcome.record
         if desired is None or record is None or not (desired.policy.restart or record.restart):
             return
         live = outcome.live or outcome.decision.item.live
         reported = with_restart(desired, before, record, live.version if live else "")
         self._state.put(record.key, reported)
+
         stage = restart_of(reported).stage
-        if record.ok and record.reason is not Reason.TERMINATING and stage is not Stage.DONE:
+        is_applied = record.ok and record.reason is not Reason.TERMINATING
+        if is_applied and stage is not Stage.DONE:
             # A team's later deployment must not make the parent unready.
             has_passed = stage is not Stage.DUE and reported.ok and not self._is_in_wave(record)
             self._add(replace(record, restart=reported.restart), reported, waits=desired.policy.wait and not has_passed)
 
     def repeat(self, keys: Iterable[Key]) -> None:
         """Make `run` read the healthy workloads of these targets again."""
-        for record in map(self._state.records.__getitem__, keys):
+        for key in keys:
+            record = self._state.records[key]
             if record.restart and record.reason is Reason.SUCCEEDED and restart_of(record).stage is Stage.AWAITED:
                 self._add(record, record, waits=True)
 
@@ -98,24 +107,25 @@ class Restarts:
         return failures
 
     async def _restart(self, namespace: str, targets: Sequence[_Unfinished], result: Result) -> list[tuple[str, Problem]]:
-        restarts = {each.applied.key: restart_of(each.applied) for each in targets}
+        """Patch the workloads of one namespace, and update the record of each target from the workloads that use it."""
+        restarts = {target.applied.key: restart_of(target.applied) for target in targets}
         versions = {key: restart.version for key, restart in restarts.items() if restart.stage is Stage.DUE}
         try:
             workloads = await self._list(namespace)
         except Problem as problem:
-            return [self._failed(target, _explained(problem, "its workloads cannot be listed")) for target in targets]
+            return [self._record_problem(target, _with_remedy(problem, "its workloads cannot be listed")) for target in targets]
 
-        patched: list[tuple[Manifest, Problem | None]] = [await self._patch(each, versions) for each in workloads]
+        patched = [await self._patch(workload, versions) for workload in workloads]
         failures = []
         for target in targets:
             key = target.applied.key
             using = [(workload, problem) for workload, problem in patched if uses(workload, key)]
             if refused := next((problem for _, problem in using if problem and key in versions), None):
-                failures.append(self._failed(target, refused))
+                failures.append(self._record_problem(target, refused))
                 continue
             record = after_restart(
                 target.applied,
-                [each for each, _ in using],
+                [workload for workload, _ in using],
                 waits=target.waits,
                 is_in_wave=self._is_in_wave(target.applied),
                 others_wait=bool(self._state.rollout and self._state.rollout.progress.pending),
@@ -132,6 +142,7 @@ class Restarts:
         return Actor(Identity(self._ctx.settings.namespace, RESTARTER), parent.uid, restricted=parent.is_local)
 
     async def _list(self, namespace: str) -> list[Manifest]:
+        """The labelled workloads of a namespace. `READING` makes the client stop when the responses exceed `MOST_BYTES`."""
         with SourceBudget(MOST_BYTES).step() as step:
             token = READING.set(step)
             try:
@@ -150,17 +161,19 @@ class Restarts:
         """The workload after its patch, if it needs one. A refusal does not keep the other workloads from theirs."""
         if (patch := restart_patch(workload, versions)) is None:
             return workload, None
-        resource, metadata = WORKLOADS[workload["kind"]], workload["metadata"]
+        resource = WORKLOADS[workload["kind"]]
+        metadata = workload["metadata"]
         try:
-            return await self._ctx.cluster.merge_patch(
+            patched = await self._ctx.cluster.merge_patch(
                 resource, metadata["namespace"], metadata["name"], patch, manager=RESTART_MANAGER, actor=self._actor
-            ), None
-        except Gone:  # it was deleted after the list
+            )
+        except Gone:  # it was deleted after the list; without a spec, it uses no target
             return workload | {"spec": {}}, None
         except Problem as problem:
-            return workload, _explained(problem, f"{title(workload)} is not restarted")
+            return workload, _with_remedy(problem, f"{title(workload)} is not restarted")
+        return patched, None
 
-    def _failed(self, target: _Unfinished, problem: Problem) -> tuple[str, Problem]:
+    def _record_problem(self, target: _Unfinished, problem: Problem) -> tuple[str, Problem]:
         """Record a problem. A transient failure of a read keeps the health, or the wave would need another interval."""
         if not isinstance(problem, Unavailable) or restart_of(target.applied).stage is Stage.DUE:
             self._put(target, unfinished(target.applied, str(problem), waits=target.waits))
@@ -171,10 +184,9 @@ class Restarts:
             self._state.put(record.key, record)
 
 
-def _explained(problem: Problem, what: str) -> Problem:
+def _with_remedy(problem: Problem, what: str) -> Problem:
     if isinstance(problem, Forbidden) and problem.reason is not Reason.REFUSED:
         return problem.reworded(f"{what}, because ServiceAccount {RESTARTER} lacks its roles: {_NOT_INSTALLED}")
-    remedy = (
-        ": allow the patch, or restart the workload yourself and remove its label" if problem.reason is Reason.REFUSED else ""
-    )
-    return problem.reworded(f"{what}: {problem}{remedy}")
+    if problem.reason is Reason.REFUSED:
+        return problem.reworded(f"{what}: {problem}: allow the patch, or restart the workload yourself and remove its label")
+    return problem.reworded(f"{what}: {problem}")

@@ -8,7 +8,7 @@ from copyhold.apis.intent import Deletion, Group, Policy
 from copyhold.apis.meta import Ref
 from copyhold.apis.record import Record
 from copyhold.policy.prune.expiry import has_ended, revocable, seconds_left, with_ends
-from copyhold.policy.rollout import findings
+from copyhold.policy.rollout import target_digests
 from copyhold.policy.state.shards import decode, encode
 from tests.support import build
 from tests.support.pruning import BINDING, MAP
@@ -54,7 +54,7 @@ def test_a_target_record_stores_the_end():
 
 def test_the_end_is_not_in_the_digests_that_a_rollout_stores():
     """Another digest of the same policy would count as an edit after an upgrade."""
-    assert findings._policy_digest(Policy(condition="true", merge_lists=(".a",))) == "ef3e1d8a179467fe"
+    assert target_digests._policy_digest(Policy(condition="true", merge_lists=(".a",))) == "ef3e1d8a179467fe"
 
 
 CLAIM = build.want(kind="PersistentVolumeClaim")

@@ -19,9 +19,11 @@ from copyhold.policy.plan.order import Plan
 from copyhold.policy.record_index import RecordIndex
 from copyhold.policy.rollout.advance import Evidence, advance, ends_wave
 from copyhold.policy.rollout.findings import Findings, SurveyedBatch
+from copyhold.policy.rollout.halt_causes import with_blocked_changes, with_halt
 from copyhold.policy.rollout.progress import Progress, Requests
+from copyhold.policy.rollout.readiness import unready_units
 from copyhold.policy.rollout.revision import begin, is_deferred, is_starving
-from copyhold.policy.rollout.targets import Waiting, unready_units
+from copyhold.policy.rollout.targets import Waiting
 from copyhold.policy.ssa.payload import Desired
 
 START = datetime(2026, 1, 1, microsecond=900_000, tzinfo=UTC)
@@ -110,8 +112,8 @@ class World:
             findings = self._survey(secret := self.kept)
         found = findings.revision(stored, self.findings)
         self.records.update({record.key: record for record in findings.withdrawn(stored)})
-        before = findings.with_blocked_changes(
-            begin(stored, findings.fleet, found, self.requests, superseded=secret != self.secret)
+        before = with_blocked_changes(
+            findings, begin(stored, findings.fleet, found, self.requests, superseded=secret != self.secret)
         )
         waiting = Waiting(before, findings.fleet.units, {"solar"}, findings.changing(before), findings.current_groups)
         self._execute(self._planned(secret).plan, waiting)
@@ -119,7 +121,7 @@ class World:
         if ends_wave(before, after):
             self.seen_down = set(self.down)
             after = advance(before, findings.fleet, self._evidence(), self.requests, self.now)
-        after = findings.with_halt(after, self.records, ())
+        after = with_halt(findings, after, self.records, ())
         self.waves.append((before, after, self.having(self.image), dict(self.applied_at)))
         self.findings, self.kept = findings, secret if is_starving(after, self.requests) else None
         self.status = {"rollout": after.stored()}

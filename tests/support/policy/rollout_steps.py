@@ -3,8 +3,9 @@
 from dataclasses import replace
 from datetime import timedelta
 
-from copyhold.policy.rollout.advance import Evidence, Unready, advance
+from copyhold.policy.rollout.advance import Evidence, advance
 from copyhold.policy.rollout.progress import Phase, Progress, Requests
+from copyhold.policy.rollout.unit_failures import Unready
 from copyhold.policy.rollout.waves import Fleet
 from tests.policy.rollout.world import CANARY, LABELS, START, edited
 
