@@ -23,10 +23,11 @@ class PreparedApply:
     merged: frozenset[str] = frozenset()  # the paths of merged lists, which are taken over even without `force`
     previous: frozenset[str] = frozenset()  # the field managers whose values the apply may overwrite
 
-    # Only for an exception: a permit has overridden fields of the object, and an annotation records their earlier values.
-    whole: Manifest | None = None  # the body with the values that `before` writes to that record; it must be valid too
-    end_patch: Callable[[Manifest], list[Manifest]] | None = None  # a permit's end, given the result of `whole`; likewise
-    record_annotation: Callable[[Manifest], tuple[str, str]] | None = None  # that record, given the result of a dry run
+    # The remaining fields are only for an *exception*: a permit overrides fields of the object, and an annotation records
+    # their earlier values. The patch that ends the permit writes those values back, so it must be valid too.
+    whole: Manifest | None = None  # the body with the values that `before` writes to the annotation; it must be valid too
+    end_patch: Callable[[Manifest], list[Manifest]] | None = None  # builds the ending patch from the result of `whole`
+    record_annotation: Callable[[Manifest], tuple[str, str]] | None = None  # builds the annotation from a dry run's result
 
 
 @value_class

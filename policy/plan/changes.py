@@ -108,7 +108,10 @@ def is_withdrawn_by_team(record: Record | None) -> bool:
 
 
 def is_harmless(record: Record | None) -> bool:
-    """Whether the removal of a withdrawn target is no loss: it has no data, and is replaced or follows another object."""
+    """Whether the removal of a withdrawn target is no loss, so that the delete budget need not count it.
+
+    The target has no data, and either it has a replacement, or only a change in its own namespace has withdrawn it.
+    """
     change = withdrawal(record)
     return change is not None and bool(change.replacement or change.follows) and not has_data(record)
 
@@ -127,10 +130,10 @@ def with_record(decision: Decision, record: Record) -> Decision:
 
 
 def _replacements(withdrawn: Sequence[tuple[Record, PendingChange]], wanted: Mapping[Key, Decision]) -> dict[Key, str]:
-    """Match each new target to one withdrawn target of the same kind, namespace and unit.
+    """For each withdrawn target, the name of the new target that replaces it, if there is one.
 
-    The targets of the same item are matched first.
-    Targets with a condition are excluded, because they may contain generated data.
+    The two have the same kind, namespace and unit, and a new target is matched only once. The targets of the same item are
+    matched first. Targets with a condition are excluded, because they may contain generated data.
     """
     taken = {record.key._replace(name=change.replacement) for record, change in withdrawn}
     # The latest withdrawals choose first. Within one change, the targets without waves do.
@@ -146,7 +149,7 @@ def _replacements(withdrawn: Sequence[tuple[Record, PendingChange]], wanted: Map
             if record.key in names:
                 continue
             earlier = record.key._replace(name=change.replacement)
-            if earlier in wanted or earlier in names:  # it keeps its replacement, or follows that to the next one
+            if earlier in wanted or earlier in names:  # keep the recorded replacement, or take the one that replaces it in turn
                 names[record.key] = names.get(earlier, earlier.name)
             elif record.reason != Reason.CONDITION_NOT_MET:
                 pools = [free.get((*place_of(record), prefix), []) for prefix in _pool_prefixes(record)]
@@ -209,7 +212,10 @@ def _counts_as_new(record: Record) -> bool:
 
 
 def with_pending_change(decision: Decision, record: Record | None, plan: Plan) -> Record | None:
-    """The record after an apply or a skip, with its change if that is unfinished. A change to Orphan needs no apply."""
+    """The record after an apply or a skip. It has a `change` until the new manifest is applied and Ready.
+
+    A change of the policy to `deletion: Orphan` is recorded at once, even if the apply has failed.
+    """
     desired = decision.item.desired
     before = decision.item.record
     if not plan.number or desired is None or record is None:
@@ -226,7 +232,11 @@ def with_pending_change(decision: Decision, record: Record | None, plan: Plan) -
 
 
 def _change(decision: Decision, desired: Desired, plan: Plan) -> PendingChange | None:
-    """The change to this manifest. It keeps its number while the same manifest is retried."""
+    """The pending change of a rendered target that is not Ready, or None if its failure is not due to a new manifest.
+
+    The change keeps its number while the same manifest is retried. Another manifest gets the number of this plan. `since` is the
+    number of the first change after the target was last Ready, or 0 if the target had failed without a change.
+    """
     before = decision.item.record
     live = decision.item.live
     if before is None:

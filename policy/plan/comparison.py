@@ -83,7 +83,7 @@ def _origin_differs(mine: Holding, desired: Desired, owner: Owner) -> bool:
 
 
 def _retains_keys(mine: Holding, desired: Desired) -> bool:
-    """Whether a ConfigMap or Secret still has keys that are no longer rendered."""
+    """Whether a ConfigMap or Secret of an instance still has keys that are no longer rendered. See also `keeps_keys`."""
     options = desired.write_options
     return options.retain and options.repair and has_dropped_keys(desired.manifest, mine.data_keys)
 

@@ -2,6 +2,8 @@
 
 `decide(item, owner)` returns a `Decision`. The `Item` has the three views of a target: what was rendered, what is live, and
 what is recorded. The `Owner` is the parent. A `Holding` is the share of one parent in the live object.
+
+A *permit* is a parent that grants access for a limited time. An *instance* is a parent whose targets come from a Template.
 """
 
 from dataclasses import field, replace
@@ -24,14 +26,14 @@ from copyhold.policy.ssa.predecessor import Predecessor
 class Verb(StrEnum):
     """The action to take on a target."""
 
-    CREATE = "Create"
-    ADOPT = "Adopt"
-    APPLY = "Apply"
-    SKIP = "Skip"
-    CONFLICT = "Conflict"
-    REMOVE = "Remove"
-    RELEASE = "Release"
-    ORPHAN = "Orphan"
+    CREATE = "Create"  # create the missing object
+    ADOPT = "Adopt"  # apply to an existing object that the parent does not manage yet
+    APPLY = "Apply"  # update an object that the parent manages, or join the object of a related parent
+    SKIP = "Skip"  # leave the content as it is; the reason says why
+    CONFLICT = "Conflict"  # write nothing, and report that another client or parent has the object or one of its fields
+    REMOVE = "Remove"  # delete the object
+    RELEASE = "Release"  # keep the object, and remove this parent's fields from it
+    ORPHAN = "Orphan"  # keep the object with its content, and remove only Copyhold's labels and annotations
 
 
 WRITES = frozenset({Verb.CREATE, Verb.ADOPT, Verb.APPLY, Verb.REMOVE, Verb.RELEASE, Verb.ORPHAN})
@@ -47,7 +49,7 @@ class Owner:
     account: str
     temporary: bool = False  # the targets that it created are deleted when it ends, unless a successor has joined them
     as_controller: bool = False  # no impersonation: the controller revokes targets when the ServiceAccount no longer can
-    finalizer: str = ""  # it is on each target until the target is removed
+    finalizer: str = ""  # a finalizer that the parent puts on each target, until it removes that target
     may_freeze: bool = False  # the parent is an instance that may never reconcile a finished target again
     title: str = ""  # `<Kind>/<namespace>/<name>`, if the parent writes the origin annotation
     controller_namespace: str = ""
@@ -56,7 +58,7 @@ class Owner:
     native: bool = True  # its kind is not one of Template Operator
     blocks_namespace: bool = False  # the parent and its namespace are being deleted, so it must not wait for anything
     local: bool = False  # a tenant can write the parent
-    stalled_at_upgrade: bool = False  # it has `OldBehaviour.STRICT_WAITS`, so a new `roleRef` replaces no binding
+    stalled_at_upgrade: bool = False  # it has not been Ready or edited since an upgrade, so a new `roleRef` replaces no binding
     argument: str = field(default="", compare=False)  # how `copyhold rbac` names the parent, for messages
     literal_roles: frozenset[str] = field(default=frozenset(), compare=False)  # the roles that it names, for messages
     traits: Traits = field(init=False, compare=False, repr=False)
@@ -69,23 +71,33 @@ class Owner:
 
     @property
     def restores(self) -> bool:
-        """Whether it takes over its targets after a restore from a backup."""
+        """Whether the parent takes its targets back after a restore from a backup.
+
+        A restore changes all UIDs, so the parent can recognise a target only by its own `title` in the target's origin
+        annotation. A parent without a title writes no such annotation. A permit (`temporary`) never takes a target back.
+        """
         return bool(self.title) and not self.temporary
 
     @property
     def recreates(self) -> bool:
-        """Whether its kind has `policy.recreate`."""
+        """Whether the parent's kind has `policy.recreate`, which deletes and creates a target to change an immutable field.
+
+        TenantResource and GlobalTenantResource have it, and `restores` is true for both. The owners of the Python library have it
+        too. They run outside the controller, and may have no `title`.
+        """
         return self.restores or not self.traits.in_controller
 
 
 @value_class
 class Override:
-    """An exception: a permit of a global template that changes fields of a GlobalTenantResource's target."""
+    """An *exception*: a permit of a global template that changes fields of a GlobalTenantResource's target for a time."""
 
-    hold: Holding
+    hold: Holding  # the permit's share in the object
     title: str  # the permit's name and end, for messages
     active: bool  # otherwise the parent may overwrite its fields
-    continues: bool = False  # it belongs to this permit's chain of follow-ups, or it ends before this booking starts
+    # Only if the owner is a permit too. True if the other permit does not block the owner: both belong to one chain of
+    # permits that extend each other, or the other one ends before the owner's later start time.
+    continues: bool = False
 
 
 @value_class
@@ -98,12 +110,12 @@ class Item:
     record: Record | None  # None if it is not in the inventory
     condition: bool | Problem = True  # a Problem if the condition failed to evaluate or the object could not be read
     known: bool = True  # False if a failure leaves it open whether the parent still wants the target
-    peers: tuple[Peer, ...] = ()
+    peers: tuple[Peer, ...] = ()  # the other parents of the live object
     namespace_terminating: bool = False
     restored: Origin | None = None  # the Template instance that had applied it before a restore
     named: frozenset[str] = frozenset()  # the people whom failed items still want in a binding
     is_own_orphan: bool = False  # this parent has orphaned it, and it has not changed since
-    is_edited: bool = False  # it was left behind unlocked, and has changed since
+    is_edited: bool = False  # a deleted parent has left the object behind without protection, and it has changed since
     overrides: tuple[Override, ...] = ()  # the permits that override its fields
 
     def proving(self, proof: Proof) -> tuple[Holding, ...]:
@@ -117,7 +129,10 @@ class Item:
 
     @property
     def exclusive(self) -> Digests:
-        """The protected fields of an adopted object that were once the parent's alone, if the record has this object."""
+        """The digests of the fields of an adopted object that this parent has protected before any other client owned them.
+
+        The result is empty if the record is about an earlier object of the same name.
+        """
         record = self.record
         if record is None or self.live is None or record.uid != self.live.uid:
             return ()
@@ -125,7 +140,7 @@ class Item:
 
     @property
     def managed_by(self) -> tuple[Holding, ...]:
-        """The other parents that exist."""
+        """The holdings of the object's other parents, without those of deleted parents."""
         return tuple([peer.holding for peer in self.peers if peer.exists]) if self.peers else ()
 
     @property
@@ -171,12 +186,14 @@ class Item:
 
 @value_class
 class Decision:
-    """The verb and the reason for one target. `created` is the value to write to the parent label on an apply."""
+    """The verb and the reason for one target, with the details that its write needs."""
 
     item: Item
     verb: Verb
     reason: Reason
     message: str = ""
+    # Whether the object counts as created by this parent, and not as adopted. An apply writes that to the parent's label.
+    # Pruning may delete a created object, but never an adopted one.
     created: bool = False
     metadata_only: bool = False  # the content stays, but Copyhold's labels and annotations must be updated
     # A parent's UID if its managedFields entry must be rebuilt first: this parent's, or its UID before a restore.
@@ -211,7 +228,8 @@ class Decision:
 
         Its labels are applied even if the content must wait.
         """
-        # That apply would remove the inherited fields.
+        # A pending owner is a parent that has inherited fields of the object, and has not applied it yet. An apply of only
+        # the labels would remove the inherited fields.
         has_pending_owners = self.item.live is not None and bool(self.item.live.pending_owners)
         return self.verb == Verb.APPLY and self.item.is_joinable and not has_pending_owners and not self.item.protected_by
 
@@ -227,7 +245,11 @@ class Decision:
 
     @property
     def may_undo_edit(self) -> bool:
-        """Whether the apply is forced in a cycle. That is safe only for the version that the plan has found unedited."""
+        """Whether the apply is forced in a *cycle*: the target's sources contain fields that were merged from its group's output.
+
+        The apply could then overwrite a user's edit with an old value. It is safe only for the version of the object that the
+        plan has found unedited.
+        """
         desired = self.item.desired
         return desired is not None and desired.policy.force and desired.is_in_cycle
 

@@ -27,6 +27,7 @@ def with_merge_guards(item: Item, intent: Intent, manager: str) -> Item:
 
     if problem := _cycle_problem(desired) or _item_lock_problem(desired) or _source_lock_problem(item, desired, intent):
         return replace(item, condition=problem)
+    # In a cycle, the sources contain fields that were merged from this group's output, so they may still have the old value.
     if desired.policy.force and desired.is_in_cycle and _is_edited(item, manager):
         return replace(item, desired=replace(desired, policy=replace(desired.policy, force=False)))
     return item

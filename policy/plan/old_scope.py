@@ -24,7 +24,12 @@ LEFT = "its namespace or Tenant had left before the upgrade"
 def kept_departures(
     parent: Parent, intent: Intent, records: Mapping[Key, Record], world: Tenancy, has_left: Callable[[Record], bool]
 ) -> dict[Key, Record]:
-    """The new records of a blocked parent's targets that have left the scope and are kept, or that have returned to it."""
+    """The changed records of a blocked parent, which must not prune the targets that had left its scope before the upgrade.
+
+    - A target that the old behaviour covers, and that has left, gets the reason KeptSinceUpgrade until the next edit.
+    - While the tenancy is unknown, covered data is only marked, so that a later reconcile can still keep it.
+    - A marked target that is back in the scope loses its mark.
+    """
     keeps_all = keeps(parent.object, OldBehaviour.KEEPS_DEPARTED_TARGETS)
     upgraded = keeps_all or keeps(parent.object, OldBehaviour.KEEPS_DEPARTED_TARGETS_IN_TENANT)
     generation = KeptGeneration(parent.generation)  # in `Record.seen`, it keeps the target until the next edit

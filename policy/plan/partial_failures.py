@@ -3,6 +3,11 @@
 For example, a quota refuses a target in one of 500 namespaces. That must not block the dependents everywhere. But a new spec
 may be broken, so it first has to work somewhere. The failures from before its edit are *tolerated*, and do not count against
 it.
+
+The report of a reconcile asks three questions for the condition ItemsNotReady:
+1. `only_items_fail`: do only single items of `forEach` fail? The dependents then continue.
+2. `works_elsewhere`: if whole units fail, does another unit work? If not, the dependents wait.
+3. `has_only_earlier_failures`: if the spec is new, does it fail only where the previous spec has failed too?
 """
 
 from collections.abc import Collection, Mapping, Set
@@ -24,7 +29,10 @@ _CENTRAL_UNITS = frozenset({SHARED, ""})
 
 
 def tolerated_failures(status: Mapping[str, Any], records: RecordIndex, earlier: Tolerated = frozenset()) -> Tolerated:
-    """The failures of the last status that has satisfied the dependents. An edit is not the cause of these."""
+    """The failures that a later edit cannot have caused, because the dependents did not wait for them.
+
+    They come from this status if it lets the dependents continue. Otherwise the `earlier` result stays.
+    """
     if not is_satisfying(status):
         return earlier
     # An entry without `failedItems` is about whole units.
@@ -56,7 +64,7 @@ def has_only_earlier_failures(records: RecordIndex, unrendered: Set[str], tolera
 def only_items_fail(records: RecordIndex, unrendered: Set[str], *, has_worked: bool) -> bool:
     """Whether a parent works, apart from some items. `unrendered` has the units and parts with a render problem.
 
-    Until the spec `has_worked`, its targets get time to become healthy, and one item must prove it.
+    Until the spec `has_worked`, the answer is False while a target is still progressing, or while no item works.
     """
     return _are_single_items(records, records.failed.values(), unrendered, has_worked=has_worked)
 
@@ -64,7 +72,8 @@ def only_items_fail(records: RecordIndex, unrendered: Set[str], *, has_worked: b
 def _are_single_items(records: RecordIndex, failed: Collection[Record], unrendered: Set[str], *, has_worked: bool) -> bool:
     """Whether each failure is that of an item, and the spec is known to work.
 
-    Another item must prove that. If the spec `has_worked` before, it is also enough that all failures are in one unit.
+    The spec is known to work if another item has no failure. If the spec `has_worked` before, it is also enough that all failures
+    are in one unit.
     """
     if not all(map(is_part, unrendered)) or not all(map(_is_of_items, failed)):
         return False

@@ -47,6 +47,7 @@ def create(item: Item, _owner: Owner) -> Decision:
 def update(item: Item, owner: Owner) -> Decision:
     """Apply the manifest if the object differs from it. A parent that joins an object counts as one of its creators."""
     desired, live = _desired(item), _live(item)
+    # The table calls this rule for an object that the parent does not manage yet only if the parent joins it.
     created = was_created(item, owner) or not is_managed(item, owner)
     reason = Reason.HANDED_OVER if item.transfer_from else compare(item, desired, live, owner, created=created)
     if reason is Reason.UNCHANGED:
@@ -64,15 +65,17 @@ def update_or_evict(item: Item, owner: Owner) -> Decision:
 def adopt(item: Item, _owner: Owner) -> Decision:
     """Merge the manifest into the object."""
     desired = _desired(item)
+    # With the option `take` of Template Operator's APIs, an adopted object counts as created, so that pruning deletes it.
     created = desired.write_options.take
     conflict = repeated_conflict(item, desired, _live(item), created=created)
     return conflict or Decision(item, Verb.ADOPT, Reason.FOREIGN, created=created)
 
 
 def take_over(item: Item, owner: Owner) -> Decision:
-    """Make the object count as created, unless it is the source of copies or belongs to another parent.
+    """Make an existing object count as created by this parent.
 
-    After a restore, only the object's origin annotation names that parent.
+    The result is a Conflict if another parent keeps the object, if a deleted parent of another name has left it behind, or if it
+    is a source that all units read. After a restore, only the object's origin annotation names that deleted parent.
     """
     if item.kept_by:
         return refuse_takeover(item, owner)
@@ -193,7 +196,11 @@ def _wait_or_orphan(item: Item, owner: Owner) -> Decision | None:
 
 
 def after_delete(item: Item, owner: Owner) -> Decision:
-    """The decision for a target that was deleted and still exists. A v2 instance does not wait for other finalizers."""
+    """The Skip for a target that was deleted and still exists, because it has finalizers.
+
+    With the reason Terminating, the parent waits for them. Deleting is the reason for a v2 instance, which does not wait for the
+    finalizers of other controllers on an unwanted target.
+    """
     others = [name for name in (item.live.finalizers if item.live else ()) if name != owner.finalizer]
     may_drop_record = owner.traits.finalizes_targets and others and item.desired is None
     return Decision(item, Verb.SKIP, Reason.DELETING if may_drop_record else Reason.TERMINATING, being_deleted_message(others))

@@ -122,7 +122,7 @@ def loses_people(record: Record, desired: Desired, owner: Owner) -> bool:
 
 
 def recorded_without(record: Record, removed: Set[Person]) -> Digests | None:
-    """`Record.people` after a removal. A user may add these people again."""
+    """`Record.people` without the people who were removed. If a user adds them again, they do not count as the parent's."""
     if record.people is None:
         return None
     return shared_digests(set(record.people) - {person.digest for person in removed})
@@ -166,7 +166,10 @@ class Replacements:
                 self._found.setdefault(name, {}).setdefault(target.key.namespace, []).append((target, since))
 
     def of(self, record: Record, person: Person) -> list[Key]:
-        """The replacements of a binding for one person. A binding that had failed before the withdrawal is none."""
+        """The new bindings that replace a withdrawn binding for one person.
+
+        A new binding that was already failing before the withdrawal does not count.
+        """
         withdrawn = (record.change and record.change.number) or inf
         by_namespace = self._found.get(person.name, {})
         # A RoleBinding is replaced in its namespace or by a ClusterRoleBinding, and a ClusterRoleBinding anywhere.
@@ -185,7 +188,7 @@ def without_people(found: Manifest, people: Set[Person], owner: Owner) -> Manife
 
 
 def patch_without_people(found: Manifest, people: Set[Person]) -> list[Manifest]:
-    """The same as a JSON patch, which leaves the parent without the ownership of the subjects."""
+    """The JSON patch that removes these people. Unlike `without_people`, it does not make the parent own the subjects."""
     return pinned(found, [{"op": "add", "path": "/subjects", "value": _remaining_subjects(found, people)}])
 
 

@@ -41,7 +41,7 @@ class Pruned:
     """How many targets were pruned, and when (seconds since the epoch)."""
 
     at: float
-    count: int  # without those that a change in their own namespace has withdrawn
+    count: int  # the removals, without those of targets that a change in their own namespace has withdrawn
     data: int = 0  # all deletions of data
 
 
@@ -208,7 +208,7 @@ def _excess(planned: int, total: int, removed: int, what: str) -> str:
 
 
 def uses_budget(record: Record | None) -> bool:
-    """Whether a completed removal leaves less of the budget for later ones."""
+    """Whether a completed removal leaves less of the budget for later ones. `_is_exempt` is the test before a removal."""
     return not is_harmless(record) and not (record is not None and revokes_people(record))
 
 

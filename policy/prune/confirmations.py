@@ -116,7 +116,8 @@ def _keeping_message(records: list[Record]) -> str:
 def waiting_digest(parent: Parent, records: list[Record]) -> str:
     """The digest that confirms these deletions. It changes over time, so that an old annotation cannot confirm a later mistake.
 
-    Only kinds with a delete budget store the expired confirmation. The others use the generation.
+    For that, it covers `status.expiredConfirmation`: the value of the annotation when nothing was last left to remove. Only
+    kinds with a delete budget store that value. The others use their generation.
     """
     epoch = parent.status.get("expiredConfirmation", "") if parent.kind.prune_budget else parent.generation
     return digest_of([epoch, *sorted((*record.key, record.uid, record.reason) for record in records)])

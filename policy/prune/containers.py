@@ -80,7 +80,11 @@ def why_own_stays(record: Record, decision: Decision | None, leaving: Container[
 
 
 def why_other_stays(record: Record, other: Parent, container: Key, *, is_guarded: bool) -> Stay | None:
-    """Why a target of another parent stays. It `is_guarded` if that parent could not delete it without a user."""
+    """Why a target of another parent keeps the container, or None if it may be deleted with the container.
+
+    An orphan stays, and so do storage and a target that `is_guarded`: its parent could not delete it without a user. Any other
+    target stays too, unless it belongs to a permit, or was rendered for the very namespace that is deleted.
+    """
     if not _exists(record):
         return None
     if record.policy.deletion is Deletion.ORPHAN or orphans_all(other):

@@ -72,9 +72,10 @@ def _why_unconfirmed(item: Item, record: Record, evidence: Evidence) -> str:
 
 
 def _why_reserved(record: Record, evidence: Evidence) -> str:
-    """Why data in a reserved namespace needs a confirmation. `Reservations` has the rule for a platform that was detected.
+    """Why data in a reserved namespace needs a confirmation. This is the rule for an explicit `--platform`.
 
     A new `--platform` removes namespaces from a scope without any edit of the parent. That alone must not delete data.
+    If Copyhold has detected the platform by itself, `Reservations` decides instead.
     """
     tenancy = evidence.tenancy
     if not (tenancy.reserved_patterns and has_data(record)) or evidence.preset.detected:

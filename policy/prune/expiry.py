@@ -59,7 +59,7 @@ def never_orphaned(records: Mapping[Key, Record]) -> dict[Key, Record]:
 
 
 def revocable(records: Mapping[Key, Record], now: datetime) -> dict[Key, Record]:
-    """The ended targets that even a failed call prunes. It cannot check the rules for data."""
+    """The ended targets that are pruned even if the library's call fails. Data stays, because its checks cannot run then."""
     ended = (record for record in records.values() if has_ended(record.policy, now))
     return {record.key: record for record in ended if record.policy.deletion is Deletion.REMOVE and not has_data(record)}
 

@@ -21,20 +21,20 @@ from copyhold.policy.prune.evidence import Evidence
 class Read(Enum):
     """Evidence that takes requests to the API server."""
 
-    CLAIMS = auto()
-    RECORDED_CONTENTS = auto()
-    LIVE_CONTENTS = auto()
-    REFERENCES = auto()
-    CONTAINERS = auto()
+    CLAIMS = auto()  # the other parents that want the target
+    RECORDED_CONTENTS = auto()  # the targets in a Namespace or CRD, according to the inventories
+    LIVE_CONTENTS = auto()  # the live objects in a Namespace or CRD that those inventories do not show
+    REFERENCES = auto()  # the owner references between the parent's targets
+    CONTAINERS = auto()  # whether a parent could delete the Namespace or CRD of an orphan
 
 
 class Gate(NamedTuple):
     """One row of the table."""
 
     judge: Callable[[Decision, Record, Evidence], Decision]
-    concerns: Callable[[Traits], bool]
+    concerns: Callable[[Traits], bool]  # whether the gate applies to a kind of parent
     wait: Reason | None = None  # its row in the manual, if it can delay a removal
-    needs: Read | None = None
+    needs: Read | None = None  # the evidence that must be read before this gate
 
 
 def _all_parents(_traits: Traits) -> bool:

@@ -2,8 +2,9 @@
 
 A user moves a PersistentVolumeClaim from one parent to another. The first parent must not delete it before the second has taken
 it over. Each other parent that may want the target has a `Claim`, and `_max_delay` says how long that claim delays the removal.
-A claim is `named` if that parent certainly wants the target, and is a `tenant`'s if that parent is local.
-It is `permitted` unless a dry run shows that a tenant's parent could not create the object, and None while that has no answer.
+`claim.named` means that the other parent certainly wants the target, and `claim.tenant` that it is local.
+`claim.permitted` is False if a dry run shows that a local parent could not create the object, and None while the dry run has no
+answer. In this file, a *removal* is the decision to prune, and a gate returns it unchanged to let it pass.
 """
 
 from dataclasses import replace
@@ -112,7 +113,12 @@ def _handover_message(claim: Claim, seconds: float) -> str:
 
 
 def _max_delay(claim: Claim, record: Record, evidence: Evidence) -> float:
-    """Seconds for which a claim delays the deletion of a target of this parent."""
+    """Seconds for which a claim delays the deletion of a target of this parent. The first rule that fits decides.
+
+    The wait is short if it may prolong access, or if it lets a tenant block the platform. It has no limit in three cases: a dry
+    run has no answer and data or shared configuration is at stake, the other parent certainly wants data, or a parent of the
+    platform certainly wants the target.
+    """
     key = record.key
     is_unchecked = claim.permitted is None
     if is_unchecked and key in evidence.people:

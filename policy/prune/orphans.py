@@ -3,6 +3,10 @@
 The second half of the file has the waits that all gates use. Two parents must not wait: a deleted one does not wait for a user
 (`evidence.leaves_data`), and one whose namespace is being deleted does not wait without a limit (`evidence.blocks_namespace`).
 They orphan the target instead, but still remove a role or a binding.
+
+The helpers for those waits:
+- `await_user` is for a wait that only a user can end. For a deleted parent, it calls `unconfirmed` instead.
+- `wait_or_orphan` is for any wait without a limit. If the parent's namespace is being deleted, it calls `without_waiting`.
 """
 
 from dataclasses import replace

@@ -11,13 +11,15 @@ from copyhold.apis.meta import text_at
 from copyhold.apis.record import Record
 from copyhold.policy.ssa.payload import digest_of
 
+# These fields count for a stored digest only if they are set: see `digest_input`.
 _COUNTED_IF_SET = frozenset({"for_each", "where", "status", "rename_keys"})
 
 
 def group_refs(intent: Intent) -> list[GroupRef]:
-    """A reference to each group. Only a rollout needs the IDs, but one edit can add a rollout and remove a target.
+    """A reference to each group, with the ID that its records store.
 
-    A name is therefore always recorded. A digest is not, because that edit would change it.
+    Only a rollout needs the IDs. But one edit can both add a rollout and remove a target, so the name of a named group is always
+    recorded. The digest of an unnamed group is recorded only with a rollout, because such an edit would change it anyway.
     """
     refs = []
     for position, group in enumerate(intent.groups):

@@ -17,7 +17,7 @@ from copyhold.policy.ssa.payload import Desired
 def has_failed_item(record: Record, intent: Intent, failed: FailedItems) -> bool:
     """Whether a rendered target also belongs to a failed item.
 
-    If the record cannot tell, only data is assumed to belong to it, because a True blocks the other items.
+    If the record cannot name its items, the answer is True only for data, because it keeps the target from the other items.
     """
     if record.key in failed.targets:
         return True
@@ -30,12 +30,16 @@ def has_failed_item(record: Record, intent: Intent, failed: FailedItems) -> bool
 
 
 def may_belong_to(item: str, record: Record, intent: Intent) -> bool:
-    """Whether an item that renders a target may have it. A record from before an edit does not name its present item."""
+    """Whether a recorded target may belong to this item, which renders it now.
+
+    It may if the record names the item. It also may if the record is from before an edit of `forEach`, and names no item that the
+    present spec reads.
+    """
     return has_rendered(item, record) or not (is_several(record.item) or names_its_item(record, intent))
 
 
 def has_rendered(item: str, record: Record | None) -> bool:
-    """Whether a record names an item. A record of very many items lists none, and stands for all."""
+    """Whether a record names this item as a producer. If it has too many items to list them, every item counts as named."""
     if record is None:
         return False
     if not is_several(record.item):
@@ -45,7 +49,7 @@ def has_rendered(item: str, record: Record | None) -> bool:
 
 
 def may_replace(new: Record | Desired, withdrawn: Record) -> bool:
-    """Whether a target of the same unit may be the replacement of a withdrawn one. That of another item is not."""
+    """Whether a new target of the same unit may be the replacement of a withdrawn one. Usually both must have the same item."""
     if new.item == withdrawn.item or ItemSet([new.item]).may_overlap(withdrawn.item):
         return True
     if withdrawn.change is not None and withdrawn.change.follows:  # the spec is unchanged

@@ -63,7 +63,7 @@ def without_rivals(
 
 
 def _belongs_to_failed_item(record: Record | None, rendering_items: Collection[str], intent: Intent, failed: FailedItems) -> bool:
-    """Whether the recorded item does not render its target now, because it may have failed."""
+    """Whether the target's recorded item does not render it now, and a failure of that item may be the reason."""
     if record is None or not record.item or record.item in rendering_items:
         return False
     return has_failed_item(record, intent, failed)
@@ -123,7 +123,11 @@ def _winners(by_item: Mapping[str, Sequence[Desired]], record: Record | None, *,
 
 
 def _choose_content(contents: Mapping[str, _Content], record: Record | None, *, belongs_to_failed_item: bool) -> _Content | None:
-    """The content of a target that none of these items has alone. None if no item may have the target."""
+    """The content to apply if neither the spec nor a single recorded item decides it. None if no item may have the target.
+
+    The applied content stays if an item still renders it. Otherwise the items must agree, and no failed item may have the target
+    alone. A shared target without data changes even without agreement, to the content of one of its items.
+    """
     # The items that already share the target come before new ones.
     owners = [item for item in contents if has_rendered(item, record)]
     wanted = [contents[item] for item in sorted(owners or contents)]
@@ -148,7 +152,7 @@ def _has_own_data(rendering: Desired) -> bool:
 
 
 def _takes_data(rendering: Desired, record: Record | None) -> bool:
-    """Whether an item would get the data of an item of another namespace."""
+    """Whether this rendering would give its item an existing object with the data of an item of another namespace."""
     if record is None or not record.uid:  # there is no object yet
         return False
     if not record.item or not rendering.item:

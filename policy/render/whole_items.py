@@ -22,7 +22,7 @@ Refusal = tuple[Desired, Invalid]
 
 
 class Settlement(NamedTuple):
-    """The renderings that are applied, and those that are not."""
+    """The result of `whole_items`: the renderings that are applied, and those that are not."""
 
     accepted: list[Desired]  # a shared target names all its items
     working: list[Desired]  # the same renderings, each with its own item
@@ -140,7 +140,10 @@ class _Contest:
 
 
 def _contradictions(renderings: Collection[Desired], record: Record | None) -> Iterator[Refusal]:
-    """The renderings of one target in which an item contradicts itself. The unit that has the target keeps it."""
+    """The renderings of one target in which an item contradicts itself, for example in two units.
+
+    The renderings of the unit that has the target already are not refused, unless they contradict each other.
+    """
     if len(renderings) < 2:
         return
 

@@ -74,7 +74,10 @@ class Drift:
         return cls(generation, at, counts, ", ".join(parts), unknown)
 
     def is_due(self, generation: int, now: datetime, resync: float) -> bool:
-        """Whether a comparison is due without a request. A change of a source or a target causes none."""
+        """Whether the next comparison is due: the spec has changed, or `resync` seconds have passed.
+
+        A change of a source or a target does not make it due.
+        """
         return generation != self.generation or 0 < resync <= (now - self.at).total_seconds()
 
     @property

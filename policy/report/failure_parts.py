@@ -17,7 +17,7 @@ NEED_CONFIRMATION = (Reason.PRUNE_BLOCKED, Reason.CONFIRMATION_PENDING, Reason.R
 
 
 class Failure(NamedTuple):
-    """One cause. If the remedy is not known apart, it is the end of `cause`."""
+    """One entry of `status.failures`. If Copyhold cannot tell the remedy from the cause, `cause` has the whole message."""
 
     what: str
     reason: str = ""

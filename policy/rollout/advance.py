@@ -169,7 +169,11 @@ def _unpromoted_stage(progress: Progress, fleet: Fleet) -> str:
 
 
 def may_start(progress: Progress, fleet: Fleet, requests: Requests) -> bool:
-    """Whether the first wave of a new change starts at once. It needs no evidence if it has only canaries or changed units."""
+    """Whether the first wave of a new change starts at once, without a check of the units that have the previous change.
+
+    A revert waits only for a pause. Any other wave also waits for the promotion of a manual stage. Apart from that, it starts if
+    no unit needs a check, if it reaches no new unit, or if it belongs to an earlier stage than the units to check.
+    """
     paused = requests.paused and bool(progress.pending)
     if progress.backlog.reverting:
         return not paused

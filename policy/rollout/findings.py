@@ -258,7 +258,7 @@ class Findings:
         return self._maybe_withdrawn if group_has_changed or groups_are_unknown else []
 
     def changing(self, progress: Progress) -> frozenset[str]:
-        """The groups that the rollout changes."""
+        """The paths of the groups that the rollout changes."""
         return frozenset(path for path, digest in self.group_digests.items() if digest not in progress.digests.unchanged)
 
     def is_immediate(self, group: str) -> bool:

@@ -42,7 +42,11 @@ class Failure(NamedTuple):
 
 @value_class
 class Rendered:
-    """The digests of the groups and the targets that a revision renders. `in` is also true for a unit with a render error."""
+    """The digests of the groups and the targets that a revision renders.
+
+    `digest in rendered` tells whether the revision still has a digest. In a unit with a render error, every digest counts as
+    present, so that the error does not look like a fix.
+    """
 
     groups: Container[str]
     targets: Mapping[str, Sequence[Target]]  # by unit
@@ -63,7 +67,7 @@ class Rendered:
 class Halt:
     """What has failed. Each later change is compared with it, to tell a fix from an unrelated change."""
 
-    lasting: bool = False  # it outlasts a recovery, because units were waiting when it began
+    lasting: bool = False  # units were waiting when the halt began, so it stays even if the failed units recover
     targets: frozenset[str] = frozenset()  # the kinds and names of the targets whose change has failed
     others: frozenset[str] = frozenset()  # the kinds and names of the other targets whose change waits
     failed: frozenset[str] = frozenset()  # digests of the failed change
@@ -80,9 +84,10 @@ class Halt:
         return {"lasting": self.lasting} | {name: sorted(values) for name in _LISTS if (values := getattr(self, name))}
 
     def within(self, rendered: Rendered) -> Halt:
-        """Drop the digests that have disappeared without a fix, so that a later change does not count as the fix.
+        """The halt without the digests that are no longer rendered, although no fix has removed them.
 
-        A further edit of a failed target's policy or metadata can still be the fix.
+        Otherwise the next unrelated change would look like the fix. The present digest of each failed target, with its policy and
+        metadata, becomes `related`, because an edit of those can still be the fix.
         """
         failed = frozenset(digest for digest in self.failed if digest in rendered)
         related = {digest for digest in self.related if digest in rendered}

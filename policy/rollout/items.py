@@ -29,7 +29,7 @@ def short_digest(name: object) -> str:
 
 
 def ignore_list(failures: Collection[tuple[str, str | Key]]) -> frozenset[str]:
-    """The ignore list for these failures. If it overflows, targets and groups can still take half of it."""
+    """The ignore list for these failures. If they are too many, half of the list is reserved for targets and groups."""
     parts = [str(name) for _, name in failures if is_part(str(name))]
     room = max(MAX_DIGESTS // 2, MAX_DIGESTS - len(parts))
     others = _take_in_turns(((unit, str(name)) for unit, name in failures if not is_part(str(name))), room)
@@ -47,7 +47,10 @@ def ignorable(failures: Collection[tuple[str, str | Key]], stages: Iterable[Set[
 
 
 def ignore_list_name(target: Desired | Record) -> str:
-    """The part that stands for a target on the ignore list. A target that only items share is a part by itself."""
+    """The name under which the ignore list has a target of an item: usually its part.
+
+    A target that several items share has no single part, so its name is made of its unit and its own key.
+    """
     is_of_items = is_several(target.item) and not is_shared_with_spec(target.item)
     return part_name(target.unit, str(target.key)) if is_of_items else target.part
 

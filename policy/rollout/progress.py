@@ -55,11 +55,11 @@ class Phase(StrEnum):
 class WaitingFor(StrEnum):
     """`status.rollout.waitingFor`."""
 
-    HEALTH = "Health"
-    INTERVAL = "Interval"
-    STATUS = "Status"
-    PROMOTION = "Promotion"
-    RESUME = "Resume"
+    HEALTH = "Health"  # the updated targets are not healthy yet
+    INTERVAL = "Interval"  # the wave is healthy, and `spec.rollout.interval` has not passed yet
+    STATUS = "Status"  # a target may still report a status that is newer than its apply
+    PROMOTION = "Promotion"  # the next stage is manual, and a user must promote it
+    RESUME = "Resume"  # a user has paused the rollout
 
 
 @value_class
@@ -184,7 +184,11 @@ class Progress:
 
     @property
     def is_lasting(self) -> bool:
-        """Whether the rollout is halted, and stays halted even if the failed units recover or leave."""
+        """Whether the rollout is halted, and stays halted even if the failed units recover or leave.
+
+        That is the case if units were still waiting when the halt began, because they must not get the failed change. A status
+        without the details of its halt shows only whether units wait now.
+        """
         if self.phase is not Phase.HALTED:
             return False
         return self.halt.lasting if self.halt else bool(self.pending)

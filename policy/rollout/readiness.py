@@ -1,6 +1,12 @@
 """Decides from the records which units are not Ready, so that a rollout does not start its next wave of units.
 
 A target that is still progressing only makes the rollout wait. One that is refused or unhealthy makes its unit fail.
+
+`unready_units` gives that result. The three tests before it serve the survey, which decides whether a failure is local to one
+team, and must therefore not halt the rollout of all teams. Such failures are put on the *ignore list* (`items.py`):
+- `is_refused`: the apply has failed for good. The survey ignores that for an item that has never had a target.
+- `lacks_manifest`: the target is refused, blocked or not created. Its item may be the cause, so the item can be ignored.
+- `is_broken`: the target fails, and its item is not the cause. If it did so before the rollout, the target can be ignored.
 """
 
 from collections.abc import Callable, Iterable, Set
@@ -35,7 +41,10 @@ _TRANSIENT = dict.fromkeys(
     ),
     Unready.NOT_YET,
 ) | dict.fromkeys((Reason.FORBIDDEN, Reason.ACCOUNT_MISSING), Unready.FORBIDDEN)
-"""The reasons that often resolve without an edit of the parent. Every other reason is a failure."""
+"""The reasons that often resolve without an edit of the parent, with the state that each gives its unit.
+
+Every other reason makes the unit fail at once.
+"""
 
 
 def affects_wave(record: Record) -> bool:
@@ -44,18 +53,24 @@ def affects_wave(record: Record) -> bool:
 
 
 def is_refused(record: Record) -> bool:
-    """Whether a target has not received its manifest, and a retry is unlikely to change that."""
+    """Whether the apply of a target has failed, and a retry is unlikely to help. An Unhealthy target was applied."""
     return not record.ok and record.reason not in _TRANSIENT and record.reason != Reason.UNHEALTHY
 
 
 def lacks_manifest(record: Record) -> bool:
-    """Whether a target has not received its manifest, for a reason that its item can cause."""
+    """Whether a target has not received its manifest: it was never created, or its apply is blocked or refused.
+
+    The target's item can cause each of these. A target that has received its manifest is judged by its health instead.
+    """
     is_blocked = not record.ok and record.reason in (Reason.FORBIDDEN, Reason.RECREATE_BLOCKED, Reason.TERMINATING)
     return not record.uid or is_blocked or is_refused(record)
 
 
 def is_broken(record: Record) -> bool:
-    """Whether a target fails for a reason that its namespace can cause. A refused apply counts for its item, if any."""
+    """Whether a target fails for a reason that its namespace can cause, and not because of an outage, a race or a restore.
+
+    An item's target that `lacks_manifest` does not count here, because the survey ignores its item instead.
+    """
     if record.ok or not affects_wave(record):
         return False
     if record.item and lacks_manifest(record):
@@ -74,8 +89,9 @@ def unready_units(
     """The units that are not Ready, with the reasons. `problems` are the render problems, by unit.
 
     A unit is not Ready while one of its targets fails, or one of its `leaving` targets is not pruned yet.
-    The `delayed` targets are about to be removed. That may be the fix, so their earlier failures do not count. No wave waits for
-    another parent. An Unhealthy target that `may_recover` fails only after the timeout.
+    The `delayed` targets are about to be removed. The removal may be the fix, so their earlier failures do not count.
+    A target that waits for another parent to take it over counts as pruned.
+    An Unhealthy target that `may_recover` fails only after the timeout.
     """
     done = PRUNED | {Reason.HANDOVER_PENDING}
     unready: dict[str, Unready] = {}

@@ -185,10 +185,11 @@ def _count_restart(progress: Progress) -> int:
 
 
 def _first_units(progress: Progress, fleet: Fleet, revision: Revision, *, fixed: bool, edited: bool) -> Units:
-    """The units that precede the others of their stage.
+    """The units that precede the others of their stage when the rollout restarts.
 
-    An interrupted wave has not passed, so the next wave contains only units that already have the change. An edit may fix a unit
-    that is not healthy yet, so that unit must not block the edit.
+    After a fix, these are the last wave and the failed units. Otherwise the interrupted wave has not passed its checks, so the
+    next wave repeats units that already have the previous change. After an edit, the updated units that are not healthy come
+    first too: the edit may fix them, so they must not block it.
     """
     if fixed:
         return progress.position.current | progress.health.unaccepted
@@ -211,9 +212,11 @@ def _first_units(progress: Progress, fleet: Fleet, revision: Revision, *, fixed:
 
 
 def _is_fixed_without_halt(failed: Units, pending: Units, *, outdated: Units, retried: Units, replaced: Units) -> bool:
-    """Whether a revision fixes a halt that does not say what had failed. `retried` has only the units that still fail.
+    """Whether a revision is a fix, if the status has no `Halt` with the digests of what has failed.
 
-    A refused target looks changed after any edit, so it proves no fix.
+    If no unit waits, it is enough that the revision retries a failed unit. Otherwise the waiting units must no longer need a
+    change, or an unhealthy target of a failed unit must be `replaced`. A target whose apply was refused proves no fix, because it
+    looks changed after any edit.
     """
     if not pending:  # the failed change cannot spread
         return not failed.isdisjoint(retried)

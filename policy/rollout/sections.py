@@ -116,7 +116,7 @@ class Digests:
 
 @value_class
 class Items:
-    """Keeps the items of `forEach` from starting or halting a rollout (see `item_sources.py` and `items.py`)."""
+    """The state that keeps the items of `forEach` from starting or halting a rollout (see `item_sources.py` and `items.py`)."""
 
     ignore_list: frozenset[str] = frozenset()
     """Digests of up to 2,000 items, targets and groups that halt nothing: they failed before, or an item was edited."""
@@ -130,8 +130,8 @@ class Items:
 class HandledRequests:
     """The annotations that the controller has handled, and the stages that they have promoted."""
 
-    resumed: str = ""
-    promoted: str = ""
+    resumed: str = ""  # the last handled value of the resume annotation
+    promoted: str = ""  # the last handled value of the promote annotation
     promoted_stages: frozenset[str] = frozenset()
 
 

@@ -39,7 +39,10 @@ def command(verb: str, parent: Parent) -> str:
 
 
 def is_current(parent: Parent) -> bool:
-    """Whether the status reflects the spec, and all annotations on which the controller will act."""
+    """Whether the controller has observed the spec and handled the annotations, so that a command can trust the status.
+
+    A blocked or cordoned parent handles no annotation, so only its spec counts.
+    """
     progress = Progress.of(parent.status)
     requests = Requests.of(parent.annotations)
     pausable = progress.phase is Phase.PROGRESSING and bool(progress.pending)

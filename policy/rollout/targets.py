@@ -59,10 +59,11 @@ def is_pruned(decision: Decision) -> bool:
 
 
 def marked_for_wave(record: Record, number: int) -> list[Record]:
-    """The record marked to wait for its wave, if the plan with this number has withdrawn its target.
+    """A list with the record, marked to wait for its wave, or an empty list if its removal does not wait.
 
-    A record without a payload is from a restore. Its target may belong to a Tenant that has left, so a role or a binding is
-    removed at once.
+    Only a target that the plan with this `number` has withdrawn is marked, and only if its policy follows the waves. A record
+    without a payload is from a restore. Its target may belong to a Tenant that has left, so such a role or binding is removed at
+    once.
     """
     change = withdrawal(record) or PendingChange(number)
     skips_waves = record.policy.rollout is Pace.IMMEDIATE or (not record.payload and grants_access(record.key))
@@ -100,7 +101,7 @@ class Waiting:
     halted: Callable[[Decision], bool] | None = None  # whether a target has halted the rollout; None without a halt
 
     def __call__(self, decision: Decision) -> bool:
-        """Only changes wait. Nothing waits in a namespace or a Tenant that has left the scope."""
+        """Whether the decision waits. A repair never does, and neither does a target whose namespace or Tenant has left."""
         item = decision.item
         if not self._unit_waits(decision.source.unit) and not self._waits_for_halt(decision):
             return False
@@ -117,7 +118,10 @@ class Waiting:
         return unit in pending and unit in self.served
 
     def _waits_for_halt(self, decision: Decision) -> bool:
-        """A unit that has had no wave does not get a target that has halted the rollout, and keeps what that target replaces."""
+        """Whether a halt delays this decision in a unit that has had no wave, such as one that has joined since.
+
+        Such a unit does not get a target that has halted the rollout, and it keeps the old target that this one would replace.
+        """
         unit = decision.source.unit
         position = self.progress.position
         if self.halted is None or unit not in self.served:

@@ -24,7 +24,7 @@ def _stages(spec: Rollout) -> tuple[Stage, ...]:
 
 @value_class
 class Fleet:
-    """The units that a group is rendered for. Each is a member of the first stage that selects it."""
+    """All units that a rollout covers, divided into stages. Each is a member of the first stage that selects it."""
 
     spec: Rollout
     units: Units
@@ -67,7 +67,8 @@ class Fleet:
     def closed_gate(self, units: Units, promoted: Collection[str]) -> str:
         """The name of the stage whose promotion the first of these units still need, or "".
 
-        That is the last manual stage up to theirs. Otherwise a namespace that its selector misses would need no promotion.
+        That is the last manual stage at or before the stage of these units. An earlier stage counts too, because a namespace
+        that the selector of a manual stage misses would otherwise need no promotion.
         """
         manual = [stage.name for stage in list(self.members)[: self.rank(units) + 1] if stage.manual]
         if not units or not manual:

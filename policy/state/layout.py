@@ -41,7 +41,7 @@ class Layout:
     def number(self, key: Key) -> int:
         """The number of the shard for `key`.
 
-        It is between `shards` and twice that, so that each shard count has its own numbers.
+        A layout of 4 shards has the numbers 4 to 7, and one of 8 has 8 to 15. Layouts of different sizes thus share no number.
         """
         text = key.namespace if self.by is ShardBy.NAMESPACE else "\n".join(key)
         return self.shards + stable_hash(text) % self.shards
@@ -98,7 +98,7 @@ def choose(
 
 
 def shards_for(current: Layout, count: int, *, in_waves: bool) -> int:
-    """The number of shards for `count` records."""
+    """The number of shards for `count` records. The current number stays while it is enough, and a quarter of it is used."""
     size = WAVE_SHARD if in_waves else SHARD
     needed = _power_of_two(ceil(count / size))
     is_a_quarter_full = 4 * count >= size * current.shards

@@ -8,6 +8,11 @@ An absent part is the empty string. Any stored text is packed again unchanged, e
 | `seen`: what the reason depends on | `PAYLOAD:VERSION:FORCING`, `DIGEST`, `generation N`, `Missing` |
 | `restart` | `DIGEST:STAGE:VERSION:WITNESSES`, without trailing colons |
 | `exclusive`, `people`, `sharers` | entries with spaces between them |
+
+`DIGEST` is the usual form of `fields`: a digest of the parent's managedFields entry. The second form is for an apply that has
+left fields to a permit, and the third for a Job that has finished and was deleted. The forms of `seen` are, in order: the state
+in which a conflict arose, the digest that confirms a removal, the generation for which a target is kept after an upgrade, and a
+target that was deleted while it waited for its wave. `restart` has the fields of the class `Restart`.
 """
 
 import re

@@ -5,6 +5,9 @@
 - After a failure, or without a write: `settle`, which has one branch for each reason of the decision.
 
 `ok` is whether the target counts as Ready. A record has a `uid` only while the object is known to be the parent's.
+
+An *exception* is a permit that overrides some fields of a target for a time. To *join* is to become a further creator of an
+object that a related parent has created.
 """
 
 from dataclasses import replace
@@ -314,7 +317,10 @@ def _after_unmet_condition(decision: Decision, desired: Desired, record: Record,
 
 
 def _is_delayed(desired: Desired, record: Record, live: Live | None, owner: Owner) -> bool:
-    """Whether a write is due that time alone can release. A generated value differs without any change."""
+    """Whether a target is missing or outdated, and waits for a `policy.condition` that reads the time.
+
+    A manifest with a generated value differs in each rendering, so that difference does not make the target outdated.
+    """
     has_changed = record.payload not in ("", desired.digest) and not desired.write_options.varies
     return owner.traits.is_resource and (live is None or has_changed) and uses_now(desired.policy.condition or "")
 
@@ -332,7 +338,7 @@ def _after_conflict(decision: Decision, desired: Desired, record: Record, owner:
 
 
 def _has_applied(record: Record, desired: Desired, live: Live | None) -> bool:
-    """Whether the last write applied the same payload to the live object, so that a false condition withholds nothing."""
+    """Whether the last write has applied the same payload to the live object. A false condition then delays no change."""
     return live is not None and (record.reason, record.uid, record.payload) == (Reason.SUCCEEDED, live.uid, desired.digest)
 
 

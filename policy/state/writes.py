@@ -10,6 +10,14 @@ This order gives the following guarantees for a crash between any two writes:
 - A listed shard that is missing or damaged is Unresolved. It is never read as empty.
 
 This assumes a single writer (the holder of the Lease for the parent). Each write has the resourceVersion of what it replaces.
+
+A *shard* is one TargetRecord. The *layout* says how many shards there are, and whether the records are split by namespace or by
+name (`layout.py`). A small inventory has no shards, and is *inline* in the status.
+
+The inventory of a reconcile saves itself with one of three functions:
+- `plan_write` compares all records, and may choose a new layout. It always has a result.
+- `plan_update` is the shortcut for a caller that knows which keys have changed. If it returns None, call `plan_write`.
+- `plan_shards` is the same shortcut without the status. If it returns None, the caller must save the status too.
 """
 
 from collections.abc import Collection, Mapping
@@ -78,7 +86,7 @@ def plan_write(
     """The writes that store `after` for parent `uid`. Only changed shards are written.
 
     `inline` is whether the status of this kind can list records, as items of `processedItems`. Items take at most `room` bytes.
-    With `any_count`, only that limits their number. `expected` is the number of records that the reconcile will reach, and
+    With `any_count`, only `room` limits their number. `expected` is the number of records that the reconcile will reach, and
     `in_waves` is True during a rollout. Both only size the shards.
     """
     may_be_inline = inline and (any_count or fits_inline(len(after)))
@@ -125,10 +133,12 @@ def plan_update(
 def plan_shards(uid: str, before: StoredInventory, after: Records, changed: Collection[Key]) -> WritePlan | None:
     """The writes of the shards of the `changed` keys, without a status. None if the records do not fit the stored layout."""
     layout = before.layout
+    # Leave it to `plan_write` if the records are inline, or may return to the status. The same goes for a change of more records
+    # than two full shards hold. That bound only limits this shortcut, and `plan_write` stores a change of any size.
     if not layout.shards or fits_inline(len(after)) or len(changed) > 2 * FULL:
         return None
     if layout.by is ShardBy.NAME and not all(key in after for key in changed):
-        return None  # after a removal, a split by namespace may be even again
+        return None  # after a removal, the records may fit a split by namespace again, which only `plan_write` checks
 
     touched: dict[int, dict[Key, Record]] = {}
     for key in changed:
@@ -138,6 +148,7 @@ def plan_shards(uid: str, before: StoredInventory, after: Records, changed: Coll
             touched[number][key] = after[key]
         else:
             touched[number].pop(key, None)
+    # A shard that overflows may need another layout.
     if any(len(records) > FULL for records in touched.values()):
         return None
     puts, stored = _encode_changed(uid, before, layout, touched)
@@ -174,5 +185,5 @@ def _failed_items(records: Records, room: int) -> list[Manifest]:
 
 
 def _is_unsent(record: Record) -> bool:
-    """Whether a target only waits for its first apply. Such items would triple the size of each status of a fan-out."""
+    """Whether a target only waits for its first apply. Listing these would triple the status while many targets are created."""
     return record.pending and record.reason == Reason.PROGRESSING

@@ -19,7 +19,11 @@ from copyhold.policy.wording.lists import some
 
 
 def may_recreate(decision: Decision, owner: Owner) -> bool:
-    """Whether `policy.recreate` can apply: the parent created the object, and no policy, parent or cluster needs it."""
+    """Whether `policy.recreate` may delete the object.
+
+    The parent must have created it. No other parent may keep it, the cluster must not need it, and it must not have `deletion:
+    Orphan`.
+    """
     item = decision.item
     needed = bool(item.kept_by) or belongs_to_cluster(item.key, owner.controller_namespace) or is_orphaning(decision)
     return owner.recreates and item.live is not None and decision.created and not needed
@@ -37,7 +41,7 @@ def is_secret_copy(decision: Decision) -> bool:
 
 
 def changes_type(decision: Decision, owner: Owner, live: Manifest) -> bool:
-    """Whether a Secret is recreated for another type. A plan needs no dry run to see that."""
+    """Whether a Secret gets another `type`, and is recreated without a confirmation. A preview needs no dry run to see that."""
     desired = decision.item.desired
     if desired is None or not desired.policy.recreate:
         return False

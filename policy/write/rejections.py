@@ -43,7 +43,10 @@ def leftovers(decision: Decision, problem: Rejected) -> frozenset[str]:
 
 
 def lacks_required(problem: Rejected, manifest: Manifest, result: Manifest) -> bool:
-    """Whether a rendered map lacks a required field. The apply can resolve a rejection of leftovers, but not this one."""
+    """Whether a rejected field is required, and missing from a map that the manifest has.
+
+    `result` is the object that the apply would produce. Removing leftovers cannot resolve such a rejection.
+    """
     paths = map(steps, problem.fields)
     return any(at(result, path) is None and at(manifest, path[:-1]) is not None for path in paths)
 
@@ -100,7 +103,11 @@ def _keys(value: Any, owned: Manifest, path: tuple[str, ...]) -> list[str]:
 
 
 def recreates(decision: Decision, owner: Owner, problem: Rejected) -> bool:
-    """Whether the target is deleted and created again."""
+    """Whether a target with a rejected immutable field is deleted and created again.
+
+    That needs `policy.recreate`. A binding whose `roleRef` has changed does not need it, unless the parent has not been Ready or
+    edited since an upgrade.
+    """
     desired = decision.item.desired
     if not problem.immutable or desired is None or not may_recreate(decision, owner):
         return False

@@ -5,6 +5,10 @@ before its apply, a parent *inherits* fields: a patch of managedFields moves the
 move.
 That happens in a takeover from a client such as Helm, when another parent transfers the target, and when the parent overrides
 local parents or *co-owners*: clients that also own one of its protected fields.
+
+The executor and the previews first ask `may_inherit`. If it is true, they read the object, and `after_transfer` computes the new
+managedFields. A takeover is *unfinished* if it has inherited only the applied fields, so that the previous writers still own the
+rest. The first edit of the target completes it.
 """
 
 from collections.abc import Iterator
@@ -47,7 +51,10 @@ def _may_override(decision: Decision, owner: Owner) -> bool:
 
 
 def _co_owned_holding(decision: Decision, owner: Owner) -> Holding | None:
-    """The parent's holding, if it has co-owners that may have to yield."""
+    """The parent's holding, if other clients also own its protected fields, and the parent may take those fields from them.
+
+    It may do so in an object that it has created. In an adopted object, it may take only the fields that it has owned first.
+    """
     live = decision.item.live
     may_take = decision.created or decision.item.exclusive
     mine = live.held_by(owner.manager) if live is not None and may_take else None
@@ -55,7 +62,11 @@ def _co_owned_holding(decision: Decision, owner: Owner) -> Holding | None:
 
 
 def with_exclusive_fields(record: Record, decision: Decision, owner: Owner, applied: Manifest) -> Record:
-    """The record after an apply, with the fields of an adopted object in which no client was there first."""
+    """The record after an apply, with `exclusive`: the protected fields of an adopted object that the parent has owned first.
+
+    A later apply may take these fields back from a co-owner. A created object needs no such list, because the parent may take
+    back all of its protected fields there.
+    """
     is_permanent = owner.traits.is_resource and not owner.temporary
     if decision.created or not record.policy.protect or not is_permanent:
         return record
@@ -79,7 +90,7 @@ def _repeats_takeover(decision: Decision) -> bool:
 
 
 def needs_unowned(decision: Decision, owner: Owner, found: Manifest) -> bool:
-    """Whether `after_transfer` needs the fields that have no owner."""
+    """Whether the caller must find the object's fields without a field manager, and pass them to `after_transfer`."""
     desired = decision.item.desired
     if desired is None or decision.reason != Reason.TAKE_OVER:
         return False
@@ -143,7 +154,10 @@ def _overriding_transfers(decision: Decision, desired: Desired, owner: Owner, fo
 
 
 def _local_author(item: Item) -> str:
-    """The local parent that counts as the previous writer, unless the object is older than its parents."""
+    """The title of the local parent from which the platform takes the object over, or "".
+
+    It is "" too if no parent has created the object, because the previous writer is then another client.
+    """
     is_created = item.live is not None and any(hold.mark == "created" for hold in item.live.holdings)
     return item.lower[0].title if item.lower and is_created else ""
 

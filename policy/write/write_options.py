@@ -6,6 +6,9 @@
 | `policy.mergeLists` | the live lists with the parent's entries; first a patch for the lists that it no longer merges |
 
 `PlanHooks.draft_apply` handles the options that only one kind of parent sets.
+
+The executor calls `prepare_create` for a missing object. For an existing object that it has read, it calls `prepare_apply` if
+`needs_live_object` or `may_release_maps` is true, and otherwise `prepare_pinned`.
 """
 
 from dataclasses import replace
@@ -47,7 +50,10 @@ def _ignored_paths(decision: Decision, desired: Desired) -> tuple[str, ...]:
 
 
 def may_release_maps(decision: Decision) -> bool:
-    """Whether a changed manifest may drop a whole map of an adopted object. Reading the object then protects its unowned keys."""
+    """Whether a changed manifest may drop a whole map, such as `data`, from an object that can have keys without an owner.
+
+    The object must then be read before the apply, so that those keys can be kept.
+    """
     desired = decision.item.desired
     record = decision.item.record
     changed = desired is not None and record is not None and bool(record.payload) and record.payload != desired.digest

@@ -3,6 +3,9 @@
 In a rollout, an edit of the parent reaches the units in waves. A change of a `forEach` item must not wait for a wave if it ends
 access: when a team deletes its item, the item's RoleBinding is pruned at once. Each record therefore has a digest of its item
 (`ItemDigest`). If the present digest differs, the item itself has changed.
+
+A record also has the *selection* of its item: a digest of the fields of the spec that select items. If a group still has that
+selection, a missing item has left by itself. Otherwise, an edit of the parent may have deselected it.
 """
 
 from collections.abc import Callable, Container, Iterable, Iterator
@@ -26,7 +29,7 @@ def is_item_secret(record: Record) -> bool:
 
 
 def by_part(digests: ItemDigests) -> dict[str, list[ItemDigest]]:
-    """The digests of each part. Several groups may show its item."""
+    """The item digests of each part. A part has several if more than one group selects its item."""
     found: dict[str, list[ItemDigest]] = {}
     for (part, _), digest in digests.items():
         found.setdefault(part, []).append(ItemDigest.parse(digest))
@@ -48,8 +51,8 @@ def with_item_edits(
 ) -> Plan:
     """Set `skips_wave` for the targets of the items that have left, and for the access that an item may have withdrawn.
 
-    The previous spec is not stored, so only the present one can end that access. `failed` has the parts that it cannot render,
-    and `selections` the `selection_digest` of each of its groups.
+    The previous spec is not stored, so only the present spec can end that access. `failed` has the parts that fail to render,
+    and `selections` has the `selection_digest` of each present group.
     """
     items = _Items(digests, generation, PartIndex(failed), selections)
     changed = {decision.key for decision in plan.decisions if items.have_changed(decision)}
@@ -101,6 +104,8 @@ class _Items:
         self._index = PartIndex(self._present)
         self._failed = failed
         self._selections = selections
+        # `waiting_record` stores this in `ItemDigest.rendering`: this generation selects the item, but no longer renders the
+        # target.
         self._dropped_in_generation = f"@{generation}"
         self.parts = self._index.possible
 
@@ -111,7 +116,7 @@ class _Items:
             yield from (digest for digest in self._present.get(part, ()) if kind in ("", digest.kind))
 
     def have_changed(self, decision: Decision) -> bool:
-        """Whether the recorded item was edited or deleted."""
+        """Whether the item in a target's record has itself been edited or deleted. False if that is uncertain."""
         record = decision.item.record
         if record is None or not record.item_digest or not decision.item.known:
             return False
@@ -140,9 +145,9 @@ class _Items:
 
 
 def _takes_other_targets_along(decision: Decision) -> bool:
-    """Whether the other roles and bindings of its items skip their wave too.
+    """Whether a role or a binding that skips its wave makes the other roles and bindings of its items skip theirs too.
 
-    For a target of several units, they do so only if it is removed, because they may replace it.
+    A target of one unit always does. A target of several units does only if it is removed, because the others may replace it.
     """
     return decision.source.unit != SHARED or decision.item.desired is None
 

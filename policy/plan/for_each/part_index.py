@@ -25,7 +25,7 @@ class PartIndex:
                 self._by_digest.setdefault(digest, []).append(name)
 
     def listed(self, target: Desired | Record) -> list[str]:
-        """The parts that a target names."""
+        """The parts that a target certainly belongs to. A target of several items gets only the parts that are in this index."""
         if not is_several(target.item):
             return [target.part]
         return [name for digest in listed_digests(target.item) for name in self._by_digest.get(digest, ())]
@@ -35,6 +35,6 @@ class PartIndex:
         return self.listed(target) if listed_digests(target.item) else self._by_unit.get(target.unit, [])
 
     def has_all(self, target: Desired | Record) -> bool:
-        """Whether each item of a target is known to have a part."""
+        """Whether this index has a part for each item of a target. False if the target has too many items to name them."""
         digests = listed_digests(target.item)
         return bool(digests) and all(digest in self._by_digest for digest in digests)

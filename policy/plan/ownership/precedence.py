@@ -42,9 +42,9 @@ def _lockers(item: Item) -> list[Holding]:
 
 
 def unless_locked(decision: Decision, owner: Owner) -> Decision:
-    """Conflict Protected in place of the decision about a desired target, if the platform protects the whole object.
+    """The decision about a desired target, or Conflict Protected if a parent of higher precedence has locked the object.
 
-    A parent that has created the object alone is in conflict only when it has to write.
+    A decision that writes nothing stays if this parent has no fields in the object, or is its only creator.
     """
     item = decision.item
     lockers = _lockers(item)
@@ -105,7 +105,10 @@ def release_if_locked(decision: Decision) -> Decision:
 
 
 def may_be_evicted(item: Item, parent: Parent) -> bool:
-    """Whether the object is protected by a superior, and no longer names this parent. A user can forge both."""
+    """Whether the platform seems to have taken the object: a superior protects it, and it no longer names this parent.
+
+    A user can forge both signs, so the caller looks for the proof in the superior's inventory.
+    """
     live = item.live
     if live is None or not item.protected_by or live.held_by(parent.manager) is not None:
         return False

@@ -48,9 +48,15 @@ def creators_to_check(item: Item, parent: Parent) -> list[Holding]:
 
 
 def with_creator(item: Item, parent: Parent, hold: Holding, creator: Parent, record: Record) -> Item:
-    """The item with the proof that one of the two parents excludes the other, or that the other one must yield.
+    """Decide between this parent and another parent of the same object, and return the item with the result.
 
-    `hold`, `creator` and `record` belong to the other parent, which has created or adopted the object.
+    `hold`, `creator` and `record` belong to the other parent, which has created or adopted the object. If both names are stated,
+    the item is unchanged. Otherwise there are three results:
+    - `Proof.YIELDS`: this parent takes the object. It must belong to the platform and state the name, and the object must have no
+      generated values.
+    - No proof: both parents keep the object. This parent must have fields in it already, and the other parent must be local or
+      have a selected name.
+    - `Proof.EXCLUDES`: in all other cases, this parent may not share the object.
     """
     assert item.desired is not None  # noqa: S101 - see `creators_to_check`
     assert item.live is not None  # noqa: S101

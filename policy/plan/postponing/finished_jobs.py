@@ -1,6 +1,6 @@
 """Keeps a Job with `ttlSecondsAfterFinished` from running again after Kubernetes has deleted it.
 
-Such a Job owns no fields any more, so `Record.fields` is a `FinishedJob`. Its digest covers the manifest and the
+A deleted Job has no managedFields, so `Record.fields` is a `FinishedJob` instead. Its digest covers the manifest and the
 namespace's UID. Unlike the payload digest, it does not change with the policy or the ServiceAccount.
 """
 

@@ -1,11 +1,13 @@
 """Decides which targets a failure keeps. The *producers* of a target are the units and items for which it was rendered.
 
-A target stays while one of its recorded producers fails. Where the record cannot name them under the present spec,
-data and configuration stay for any unit or item, and access only for its recorded namespace or Tenant.
+A target that is missing from a rendering is not pruned while one of its recorded producers fails. `Failures.keep` decides that.
 
-The record cannot name them after an edit of `scope` or `forEach`, for shared data or configuration, and for data outside its
-namespace or Tenant. Access with more than `MAX_LISTED` producers is recorded only by unit, or not at all, so that any failure
-of such a unit keeps it.
+Sometimes the record cannot name the producers under the present spec: after an edit of `scope` or `forEach`, for shared data or
+configuration, and for data outside its namespace or Tenant. The result then depends on what is at stake:
+- *Data*, which its manifest cannot bring back, and plain *configuration* stay if any unit or item has failed.
+- *Access* (a role, a binding, or a Secret that is not data) stays only for a failure in its recorded namespace or Tenant.
+
+Access with more than `MAX_LISTED` producers is recorded only by unit, or not at all. Any failure of such a unit then keeps it.
 """
 
 from collections.abc import Collection, Set
@@ -70,7 +72,7 @@ class Failures:
 
 
 def possible_units(record: Record, intent: Intent, tenancy: Tenancy) -> set[str] | None:
-    """The units that may render a target. None stands for all."""
+    """The units whose failure could be the reason why a target is not rendered. None stands for all units."""
     if not has_one_unit(record, intent):
         return None
     is_exact = _names_present_items(record, intent) and not has_data(record)

@@ -1,6 +1,9 @@
 """Decodes the producers of a target from its record: the Tenants, namespaces and items for which it was rendered.
 
 `Record.sharers` lists each producer of shared access. Other records name at most one unit.
+
+*Access* is a role, a binding, or a Secret that is not data. `kept_by_failures.py` asks whether a producer has failed, and
+`departure.py` whether it has left the scope.
 """
 
 from collections import Counter
@@ -19,8 +22,8 @@ from copyhold.policy.tenancy import BY_NAMESPACE, Unit
 class Producer(NamedTuple):
     """An item in a unit, or the unit's groups without `forEach`. None stands for what the record does not name."""
 
-    unit: Unit | None  # as it was when it rendered the target
-    item: str | None = ""  # a digest
+    unit: Unit | None  # with the Tenant and the scope that it had when it rendered the target
+    item: str | None = ""  # the digest of the item, or "" for the groups without `forEach`
 
     @classmethod
     def of(cls, target: Desired, scope: ScopeKind) -> Producer:
@@ -29,7 +32,7 @@ class Producer(NamedTuple):
 
 
 def producers_of(record: Record, intent: Intent) -> set[Producer]:
-    """The recorded producers. There is at least one."""
+    """The recorded producers of a target. There is at least one, whose unit or item is None if the record does not name it."""
     if listed := listed_producers(record):
         return listed
     if is_rebuilt(record) and not is_confined(record, intent):
@@ -101,7 +104,7 @@ def names_its_item(record: Record, intent: Intent) -> bool:
 
 
 def own_item_namespace(record: Record) -> str:
-    """The namespace of the item, unless all units read it."""
+    """The namespace of the record's item, if that item belongs to one unit. It is "" for an item that all units read."""
     return item_key(record.item).namespace if record.item_digest else ""
 
 

@@ -2,6 +2,9 @@
 
 For example, the namespaces `a` and `b` both render one ClusterRoleBinding, so `Record.sharers` lists the two. If they drop it
 while `c` fails to render, it is pruned. If `a` fails, it stays.
+
+For a target that is still rendered, the planner adds `failed_beside` to the producers that render it, and `rendered_list` turns
+them into the new list. For a target that is no longer rendered, it calls `with_failed_sharers`.
 """
 
 from collections.abc import Callable, Collection, Set
@@ -16,9 +19,10 @@ from copyhold.policy.ssa.payload import Desired
 
 
 def failed_beside(failures: Failures, record: Record, target: Desired, rendering: Collection[Producer]) -> set[Producer]:
-    """The failed producers of a target that the producers in `rendering` still render.
+    """The recorded producers of a target that have failed, while the producers in `rendering` still render it.
 
-    There are none if the manifest has changed, because a failed producer must not keep access that it has never granted.
+    They stay on the list. There are none if the manifest has changed, because a failed producer must not keep access that it has
+    never granted.
     """
     if target.digest != record.payload:
         return set()
@@ -36,9 +40,10 @@ def failed_beside(failures: Failures, record: Record, target: Desired, rendering
 def rendered_list(
     failures: Failures, record: Record | None, producers: Set[Producer], is_unplanned: Callable[[str], bool] | None
 ) -> Sharers | None:
-    """`Record.sharers` for a rendered target. `is_unplanned` is None in a plan of all units.
+    """`Record.sharers` for a rendered target, or None if its producers are unknown or too many.
 
-    A plan of some units keeps the entries of the others, and cannot begin a list.
+    `is_unplanned` tells whether a unit is outside this plan, and is None in a plan of all units. A plan of some units keeps the
+    recorded producers of the other units. If the record does not name its units, such a plan cannot know them, and returns None.
     """
     if is_unplanned is None or record is None:
         return as_sharers(producers)
@@ -55,7 +60,10 @@ def rendered_list(
 
 
 def with_failed_sharers(failures: Failures, record: Record) -> Record:
-    """The record of a target that nothing renders. If some producers have failed, the others have dropped it."""
+    """The record of shared access that nothing renders now, with only the failed producers left in its list.
+
+    The other producers have rendered without the target, so they no longer want it. If no producer has failed, the list stays.
+    """
     if not failures or not is_shared(record) or stake_of(record) is not Stake.ACCESS:
         return record
     if failures.units and not listed_producers(record):

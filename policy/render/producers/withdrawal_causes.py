@@ -1,4 +1,7 @@
-"""Lists the changes after which a parent no longer renders one of its targets. The gates decide what happens then."""
+"""Lists the changes after which a parent no longer renders one of its targets. The gates decide what happens then.
+
+`copyhold explain` shows them to a user who asks what would remove a target, such as "the parent is deleted".
+"""
 
 from collections.abc import Callable, Container, Iterator, Sequence
 from enum import StrEnum
@@ -19,10 +22,10 @@ from copyhold.policy.tenancy import BY_NAMESPACE, WITH_TENANTS, Tenancy, TenantS
 class Trigger(StrEnum):
     """The type of a change."""
 
-    EDIT = "Edit"
-    SOURCE = "Source"
-    ITEM = "Item"
-    SELECTION = "Selection"
+    EDIT = "Edit"  # an edit of the spec or the template
+    SOURCE = "Source"  # a source is deleted, changes, or no longer matches its query
+    ITEM = "Item"  # the item of `forEach` is deleted, or no longer matches
+    SELECTION = "Selection"  # the namespace or the Tenant leaves the scope
     TENANT_DELETION = "TenantDeletion"
     PARENT_DELETION = "ParentDeletion"
     WITHDRAWN = "Withdrawn"  # the change has happened already
