@@ -39,7 +39,8 @@ async def reconcile_blocked(run: Run, problem: Problem) -> Result:
     proposal = await propose_outside(plan_ctx, state.parent, state.records, request, forecast.removals)
     _accept(state, proposal)
 
-    # 2. Neither a dependency nor a denied impersonation delays withdrawn access. The controller may be able to revoke it itself.
+    # 2. Prune the departed units, and end the withdrawn access. Even after a denied impersonation, the controller may be able to
+    # revoke that access with its own permissions.
     departed, in_scope = forecast.split(proposal.plan)
     departed_keys = frozenset(decision.key for decision in departed.decisions)
     save = partial(run.save, parent_problem=problem, outside=departed_keys)

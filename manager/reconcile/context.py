@@ -88,7 +88,7 @@ class Scheduler(Protocol):
         """Seconds for which a write of the previous replica may still arrive."""
 
     def urgent(self, parent: Parent, free: Callable[[str], bool]) -> frozenset[str]:
-        """Dequeue the `free` units that were triggered during this reconcile."""
+        """Take the units from the queue that were triggered during this reconcile, and for which `free` returns True."""
 
     def has_backlog(self, parent: Parent) -> bool:
         """Whether other parents wait for the worker of this one."""

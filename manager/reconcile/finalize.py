@@ -79,9 +79,10 @@ async def finalize(ctx: ReconcileContext, state: ParentState, hooks: Hooks, save
 
 
 def give_up_on_finalizers(ctx: ReconcileContext, state: ParentState) -> Result:
-    """Stop waiting for deleted targets that a finalizer keeps.
+    """Stop waiting for deleted targets that another controller's finalizer keeps, once `FINALIZER_WAIT` has passed.
 
-    Otherwise one tenant could block the deletion of the parent, and a revert could not create it again for any namespace.
+    Otherwise one tenant could block the deletion of the parent. A user who reverts that deletion could then not create the parent
+    again, which would affect all its namespaces.
     A binding that still grants access to people keeps its record, so that the parent goes on reporting it.
     """
     result = Result()
@@ -89,6 +90,7 @@ def give_up_on_finalizers(ctx: ReconcileContext, state: ParentState) -> Result:
     if since is None or not leaves_data(state.parent):
         return result
     deleted = parse_time(state.parent.object["metadata"]["deletionTimestamp"])
+    # The wait counts from the later of two times: the start of the polling, and the deletion of the parent.
     waited = min(ctx.clock.monotonic() - since, (ctx.clock.now() - deleted).total_seconds())
     if waited < FINALIZER_WAIT:
         result.requeue_after(WHOLE, FINALIZER_WAIT - waited)

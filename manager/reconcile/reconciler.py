@@ -114,7 +114,10 @@ async def _reconcile(run: Run, triggered: Units) -> Result:
 
 
 def _may_never_prune(report: Report) -> bool:
-    """Whether the steps may have ended before their pruning, for a cause that the next reconcile can have too."""
+    """Whether the steps may have ended before their pruning, for a cause that the next reconcile can have too.
+
+    Such causes are a problem other than Stale, and changes during the steps that require a full reconcile to follow.
+    """
     if isinstance(report.stop, Failed):
         return isinstance(report.stop.error, Problem) and not isinstance(report.stop.error, Stale)
     return report.repeat
@@ -130,6 +133,7 @@ async def _complete(run: Run, waves: Waves, steps: StepsResult) -> Result:
     if steps.bindings.found or state.revocations:
         access = WithdrawnAccess(current_owner(ctx, state), list(steps.bindings.found.values()))
         ended = await end_withdrawn_access(ctx, state, access)
+        # This reconcile knows nothing new about the bindings that no batch has planned, so their revocations stay.
         unchanged = {key: state.revocations[key] for key in steps.bindings.unplanned if key in state.records}
         state.revocations = {**unchanged, **ended.remaining}
         result.merge(ended.result)

@@ -60,7 +60,9 @@ class StepsResult:
     report: Report
     requeues: Result
     bindings: UnfinishedBindings
-    has_only_added: bool  # they have planned only some units, and the saved status was current, apart from their new targets
+    # The steps have planned only some units and counted no removal, and the status was current before. At most their new targets
+    # are then missing from the status, so it can be saved later.
+    has_only_added: bool
 
 
 @dataclass(slots=True)
@@ -140,7 +142,12 @@ class Steps:
         return selected
 
     async def _plan(self, batch: Batch) -> Planned | Entangled | ParentBlocked:
-        """Plan one batch. Its removals are returned separately, because they wait for the step "prune"."""
+        """Plan one batch. There are three results:
+
+        - `Planned` has the decisions. It lists the removals separately, because they wait for the step "prune".
+        - `Entangled` means that these units cannot be planned without the others.
+        - `ParentBlocked` has a problem that concerns the whole parent.
+        """
         try:
             proposal = await self._propose(batch.units)
         except Problem as problem:
@@ -159,8 +166,13 @@ class Steps:
         return Planned(batch, _without_removals(proposal.plan), removals, staying, to_retry)
 
     async def _propose(self, units: Units, stale: frozenset[Key] | None = None) -> Proposal | None:
-        """Plan these units, or only their `stale` targets. Returns None if a full reconcile is needed."""
+        """Plan these units, or only their `stale` targets.
+
+        Returns None if a full reconcile is needed: only one plan of all units can decide about a target, or an input that the
+        rollout has pinned has changed.
+        """
         state = self.state
+        # An instance needs one plan for any target of several units. Other parents need it only if two renderings clash.
         needs_one_plan = state.shared if self.intent.instance else state.has_duplicate
         if units is not None and needs_one_plan:
             return None
@@ -171,7 +183,8 @@ class Steps:
     def _accept(self, proposal: Proposal, units: Units) -> None:
         """Take a proposal into the state of the parent, the rollout, the watches and the unfinished bindings."""
         # An `unmatched` hint says why the scope or a filter selects nothing. Only a parent that has such hints is
-        # triggered by every namespace, so its first hints may have missed a change.
+        # triggered by every namespace. If the tenancy has changed during the plan of its first hints, no trigger has reported
+        # that change, so the hints are computed again.
         first_hints = proposal.hints.unmatched and not self.state.last_plan.hints.unmatched
         if first_hints and proposal.tenancy is not self._plan_ctx.tenancy:
             self._result.requeue(NO_UNIT)
@@ -205,7 +218,10 @@ class Steps:
         return Written(step.batch, batch_size(self.intent, state.records, state.inventory.layout))
 
     def _retry(self, problems: list[tuple[str, Problem]]) -> None:
-        """Requeue the units whose problems the executor has not seen. It has reset their back-off."""
+        """Requeue the units whose problems the executor has not seen, such as a failed rendering.
+
+        The executor has reset the back-off of these units, so they count their failures from before this reconcile.
+        """
         by_unit: dict[str, list[Problem]] = {}
         for unit, problem in problems:
             by_unit.setdefault(unit, []).append(problem)
@@ -214,7 +230,7 @@ class Steps:
                 self._result.merge(retry(self.state, unit, found))
 
     def _expect_records(self, step: Write) -> None:
-        """Estimate the size of the inventory after a fan-out, so that it is divided into TargetRecords only once."""
+        """Estimate the size of the inventory after all batches, so that it is divided into TargetRecords only once."""
         if step.batch.urgent or not step.batch.is_one_of_several:
             return
         if new := sum(decision.item.record is None for decision in step.planned.plan.decisions):

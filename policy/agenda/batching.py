@@ -1,4 +1,12 @@
-"""Decides how many units of a large parent are planned at a time, and whether their plan is independent of the other units."""
+"""Decides how many units of a large parent are planned at a time, and whether their plan is independent of the other units.
+
+`manager/reconcile` asks here for the size of its batches. After each plan of only some units, it asks three questions, and plans
+more units together if an answer shows that the others are affected:
+
+- `concerns_others`, after the rendering: do these units render a target that is recorded for other units?
+- `is_independent`, for one of several batches: could another batch render one of these targets differently?
+- `concerns_budget`, after the delete budget: could these removals change which removals are blocked?
+"""
 
 import sys
 from collections.abc import Iterable, Mapping, Set
@@ -30,7 +38,8 @@ FEWEST = 5
 def batch_size(intent: Intent, records: RecordIndex, layout: Layout) -> int:
     """The number of units that have about `BATCH` targets.
 
-    If the records are spread by name, each batch rewrites every TargetRecord. The batches then grow with the inventory.
+    Records are divided among TargetRecords by namespace or by name. If by name, each batch rewrites every TargetRecord, so
+    the batches grow with the inventory to keep their number small.
     """
     targets = max(BATCH, len(records) // 4) if layout.by is ShardBy.NAME else BATCH
     declared = sum(len(group.targets) + len(group.copies) for group in intent.groups)
@@ -42,17 +51,19 @@ def batch_size(intent: Intent, records: RecordIndex, layout: Layout) -> int:
 def forecast_size(intent: Intent, records: RecordIndex, layout: Layout) -> int:
     """`batch_size` for the plans that write nothing, such as the survey of a rollout.
 
-    A reconcile starts again with all units if two batches affect each other, but these plans cannot.
+    A reconcile starts again with all units if two batches affect each other, but these plans cannot start again.
     So if items of different units may render the same target, all units are one batch.
     """
+    # `records.elsewhere` has the targets that are outside the namespace of their unit.
     may_have_rivals = bool(records.elsewhere) and any(group.for_each for group in intent.groups)
     return sys.maxsize if may_have_rivals else batch_size(intent, records, layout)
 
 
 def next_batch(waiting: Iterable[str], size: int) -> frozenset[str]:
-    """About `size` of the first units, which are in `shard_order`. The batch ends where a TargetRecord ends, if one is near.
+    """Take about `size` units from the start of `waiting`. The batch ends where a TargetRecord ends, if such an end is near.
 
-    A TargetRecord is then rewritten for one batch, and not for two or three.
+    `waiting` is sorted by `shard_order`, which keeps the units of each TargetRecord together. A TargetRecord is then rewritten
+    for one batch, and not for two or three.
     """
     fewest = size - size // 3
     most = size + size // 2
@@ -60,7 +71,8 @@ def next_batch(waiting: Iterable[str], size: int) -> frozenset[str]:
     if len(units) <= most:
         return frozenset(units)
 
-    # `shard_order` is a string of bits, and TargetRecords differ in the highest ones. So cut where the highest bit changes.
+    # `shard_order` is a string of bits, whose leading bits choose the TargetRecord. A gap is the position of the highest bit in
+    # which two neighbours differ, so the largest gap is the most likely end of a TargetRecord.
     positions = [int(shard_order(unit), 2) for unit in units[fewest - 1 :]]
     gaps = [(before ^ after).bit_length() for before, after in pairwise(positions)]
     return frozenset(units[: fewest + gaps.index(max(gaps))])
@@ -92,10 +104,13 @@ def adds_target(decision: Decision) -> bool:
 def as_shared(
     desired: dict[Key, Desired], records: RecordIndex, frozen: frozenset[str], *, whole: bool, kept: Set[Key] = frozenset()
 ) -> dict[Key, Desired]:
-    """Mark a target as shared if it also belongs to a unit that is not rendered now.
+    """Return the desired targets, with the unit `SHARED` for each one that also belongs to a unit that is not rendered now.
 
-    Such a unit is `frozen`, or is outside this plan if that is not of the `whole` parent.
-    The `kept` targets also belong to a unit that has failed.
+    A target is marked in these cases:
+
+    - It is in `kept`, which means that a failed unit wants it too.
+    - It is recorded for a `frozen` unit.
+    - It is recorded as shared, and some units are not rendered: they are frozen, or the plan is not of the `whole` parent.
     """
     renders_all_units = whole and not frozen
     others = frozenset() if renders_all_units else frozen | {SHARED}

@@ -1,4 +1,7 @@
-"""Limits how many units read their lists of sources at a time, so that large lists do not fill the memory."""
+"""Limits how many units read their lists of sources at a time, so that large lists do not fill the memory.
+
+`render_in_steps` reads and renders a few units, drops their lists, and goes on with the next units. Each such round is a *step*.
+"""
 
 from copyhold.apis.intent import Intent
 

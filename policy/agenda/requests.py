@@ -28,5 +28,5 @@ def handled_token(parent: Parent) -> str:
 
 
 def gets_answers(parent: Parent) -> bool:
-    """Whether the status is from a controller that answers requests."""
+    """Whether the status was written by a controller that answers requests. `takes_requests` only looks at the kind."""
     return HANDLED in parent.status

@@ -27,8 +27,8 @@ class Selected:
 
     units: Units
     batched_units: frozenset[str] = frozenset()  # all selected units by name if they need several batches; otherwise empty
-    new: frozenset[str] = frozenset()  # those without a record
-    drifted: frozenset[str] = frozenset()
+    new: frozenset[str] = frozenset()  # the batched units without a record
+    drifted: frozenset[str] = frozenset()  # those with a target that may differ from its record
     batch_size: int = 1
 
 

@@ -37,15 +37,15 @@ _PRECEDENCE = (Entangled, ParentBlocked, Interrupted, Failed)
 class Extent(Enum):
     """How many units are planned together."""
 
-    REQUESTED = auto()
-    ALL_IN_BATCHES = auto()
-    ALL_AT_ONCE = auto()
+    REQUESTED = auto()  # only the units that were triggered
+    ALL_IN_BATCHES = auto()  # all units, in several batches if the parent is large
+    ALL_AT_ONCE = auto()  # all units in one plan, because the batches have affected each other
 
 
 class Phase(Enum):
     """The phases of a reconcile, in order."""
 
-    SELECTING = auto()
+    SELECTING = auto()  # the step `Widen` chooses the units
     COLLECTING = auto()  # removals are collected; new targets wait, because they would raise the delete budget
     GROWING = auto()  # the budget has been checked, and new targets are written
     PRUNING = auto()
@@ -56,13 +56,13 @@ class Phase(Enum):
 class Backlog:
     """The units that wait for a batch."""
 
-    urgent: frozenset[str] = frozenset()
+    urgent: frozenset[str] = frozenset()  # a watch has triggered them during this reconcile
     current: tuple[str, ...] = ()  # the next batches are taken from these, in order
     later: frozenset[str] = frozenset()  # they follow when `current` is written
     growing: frozenset[str] = frozenset()  # they have new targets, and follow the check of the budget
 
     def appended(self, units: Iterable[str]) -> Backlog:
-        """With more current units. In `shard_order`, a batch writes few TargetRecords."""
+        """Append units to `current`. They are sorted by `shard_order`, so that each batch writes few TargetRecords."""
         current = dict.fromkeys((*self.current, *sorted(units, key=shard_order)))
         return replace(self, current=tuple(current))
 
@@ -74,19 +74,19 @@ class Backlog:
 
 @value_class
 class Agenda:
-    """The state of one reconcile. Widening starts again with an empty one."""
+    """The state of one reconcile. If more units must be planned together, the reconcile starts again with an empty agenda."""
 
     extent: Extent
     phase: Phase = Phase.SELECTING
     batched_units: frozenset[str] = frozenset()  # the selected units, if they are more than one batch
     batch_size: int = 1
     backlog: Backlog = field(default_factory=Backlog)
-    ready: Batch | Planned | None = None  # the batch that is planned or written next
+    ready: Batch | Planned | None = None  # what starts next: a `Batch` is planned, and a `Planned` is written
     running: frozenset[Batch] = frozenset()
-    removals: Mapping[Key, Decision] = field(default_factory=dict)
+    removals: Mapping[Key, Decision] = field(default_factory=dict)  # collected from all batches, for the step `Prune`
     urgent_plan_failed: bool = False  # nothing is pruned then, because its unit may render one of the removals
     repeat: bool = False  # a full reconcile must follow
-    stop: Stop | None = None
+    stop: Stop | None = None  # why no further batch or removal may start
 
     @property
     def has_urgent_batch(self) -> bool:
@@ -95,13 +95,19 @@ class Agenda:
 
     @property
     def accepts_triggers(self) -> bool:
-        """Whether more units may become urgent. A chain of urgent batches would delay pruning and the status for ever."""
+        """Whether more units may become urgent.
+
+        None may while an urgent batch runs, because a chain of urgent batches would delay pruning and the status for ever.
+        """
         # After a stop or a failed urgent plan, all units are planned again, including those that were triggered.
         is_ending = self.stop is not None or self.urgent_plan_failed
         return not is_ending and not self.has_urgent_batch
 
     def is_free(self, unit: str) -> bool:
-        """Whether no running batch has this unit. Otherwise an older decision could overwrite the newer one."""
+        """Whether a new batch may take this unit.
+
+        It may not while a running batch has the unit, because an older decision could overwrite the newer one.
+        """
         return unit != SHARED and not any(unit in (batch.units or ()) for batch in self.running if batch.is_one_of_several)
 
 
@@ -157,6 +163,7 @@ def _with_removals(agenda: Agenda, planned: Planned) -> Agenda:
 
 
 def _after_plan(agenda: Agenda, planned: Planned) -> Agenda:
+    """Make the batch ready for its write, or put its units back until the delete budget is checked."""
     running = agenda.running - {planned.batch}
     if not _waits_for_budget(agenda, planned):
         return replace(agenda, running=running, ready=planned)
@@ -192,6 +199,7 @@ def _after_trigger(agenda: Agenda, units: frozenset[str]) -> Agenda:
 def _after_problem(agenda: Agenda, result: Entangled | ParentBlocked | Failed) -> Agenda:
     """A problem stops the reconcile, unless only the plan of an urgent batch was entangled or blocked."""
     batch = result.batch
+    # The step was `Widen`, `CheckBudget` or `Prune`. `DONE` keeps the reconcile from waiting for a `Prune` that has failed.
     if batch is None:
         return _stopped(replace(agenda, phase=Phase.DONE), result)
 

@@ -20,7 +20,10 @@ _WIDER = {
 
 
 class CompleteRendering:
-    """The removals of a reconcile that has planned and written all its units, and has checked the delete budget."""
+    """The removals of a reconcile that has planned and written all its units, and has checked the delete budget.
+
+    `Prune` accepts only this class, so that no step can prune after an incomplete rendering.
+    """
 
     def __init__(self, agenda: Agenda) -> None:
         has_work = agenda.running or agenda.ready or agenda.backlog != Backlog()
@@ -66,7 +69,7 @@ class CheckBudget:
 
 @value_class
 class Prune:
-    """Pass the removals to the removal rule, and execute those that it allows."""
+    """Pass the removals through the gates, and execute those that the gates allow."""
 
     rendering: CompleteRendering
 
@@ -80,8 +83,8 @@ class Wait:
 class Report:
     """End the reconcile."""
 
-    stop: Stop | None = None
-    repeat: bool = False
+    stop: Stop | None = None  # why the steps have ended early, if they have
+    repeat: bool = False  # a full reconcile must follow
 
 
 Work = Widen | PlanBatch | Write | CheckBudget | Prune

@@ -25,7 +25,10 @@ ALL = Whole.ALL
 
 
 class Part(NamedTuple):
-    """A unit, or one item in it. For an item that any unit may have, the unit is ALL."""
+    """A unit, or one item in it.
+
+    `item` is ALL for a whole unit. `unit` is ALL for a *common* item, which the `forEach` of any unit may select.
+    """
 
     unit: str | Whole
     item: str | Whole = ALL
@@ -42,8 +45,8 @@ class Coupling:
     common_items: bool  # an item that any unit may have needs a plan of all units
     all_items: bool  # no item can be planned without its unit
     is_entangled: Callable[[str], bool]  # whether no item of a unit can be planned by itself
-    selected: Set[str]
-    waiting: Set[str]  # the former units whose removals may wait for any present one
+    selected: Set[str]  # the units that are in the scope
+    waiting: Set[str]  # the units that have left the scope, and whose removals wait for a replacement in any other unit
 
 
 def widen(work: Work, coupling: Coupling) -> Work:

@@ -146,7 +146,8 @@ class OtherContents:
             if not inside:
                 continue
 
-            # The other parent may not have recorded a change to `deletion: Orphan` yet. For the `unmatched`, that is unclear.
+            # The other parent may not have recorded a change to `deletion: Orphan` yet. `orphans` has the records that this
+            # change concerns, and `unmatched` has the targets for which that is unclear.
             orphans, unmatched = await match_orphans(plan_ctx, other, {record.key: record for _, record in inside}, self._now)
             settings = ConfirmSettings(other)
             for container, record in inside:

@@ -41,7 +41,7 @@ from copyhold.policy.tenancy import terminating
 async def observe_targets(
     plan_ctx: PlanContext, inputs: Inputs, rendering: Rendering, records: RecordIndex, request: PlanRequest
 ) -> list[Item]:
-    """One item for each target of the requested units."""
+    """Build one item for each rendered or recorded target of the requested units. A plan with a rendering calls this."""
     parent = inputs.parent
     live_reader = _live_reader(plan_ctx, inputs.parent, inputs.actor)
 
@@ -69,7 +69,7 @@ async def observe_targets(
 async def observe_records(
     plan_ctx: PlanContext, parent: Parent, actor: Actor, records: Mapping[Key, Record], request: PlanRequest
 ) -> list[Item]:
-    """One item for each requested record, as if nothing were rendered."""
+    """Build one item for each requested record, as if the target were no longer wanted. This needs no rendering."""
     live_reader = _live_reader(plan_ctx, parent, actor)
     if parent.traits.temporary:  # do not suggest `copyhold rbac` for a permit: it needs the template, which may be deleted
         live_reader = replace(live_reader, argument="")
@@ -244,7 +244,9 @@ async def _desired_item(
     is_new_to_parent = live is not None and live.held_by(parent.manager) is None
     if not item.managed_by or not is_new_to_parent:
         return item
-    if target.is_own_item:  # if the parent counted as the creator of its `forEach` object, its query would exclude that object
+    # The target is the very object that `forEach` has selected. If the parent counted as its creator, the query would exclude the
+    # object as the parent's own output.
+    if target.is_own_item:
         return item
     transfer_from = item.transfer_from if parent.traits.has_groups else ()  # an instance adopts the object of any other parent
     creator = await live_reader.creator(target, possibly_joinable(item), transfer_from)
@@ -268,7 +270,10 @@ async def _with_comparison(
 async def _unrendered_item(
     plan_ctx: PlanContext, live_reader: LiveReader, parent: Parent, record: Record, *, is_unwanted: bool, request: PlanRequest
 ) -> Item:
-    """The item of a target that is recorded but not rendered. Unless it `is_unwanted`, a failure may be the cause."""
+    """Build the item of a target that is recorded but not rendered.
+
+    `is_unwanted` is False if a failure may have kept the target from being rendered. Such a target is not pruned.
+    """
     live: Live | None = None
     read_problem: Problem | None = None
     # Some kinds put a finalizer on their targets. It must be removed if another client has deleted the target, wanted or not.

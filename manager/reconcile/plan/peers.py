@@ -4,6 +4,9 @@ For example, a ConfigMap moves from the spec of parent A to that of parent B. Be
 that B wants it. `compare` finds out whether the parents of a shared object want the same values, and `without_granted` which
 people another parent still names in a shared binding.
 Two parents are *related* if they may share an object without `creation: Merge`.
+To *sample* a parent is to render only those of its groups and units that may have certain targets. A `Mention` says how clearly
+the text of a group refers to a target: POSSIBLE for any template, PATTERN if the kind and a name or a selector may match, or
+EXACT.
 """
 
 import asyncio
@@ -58,9 +61,9 @@ class Peers:
         self.sources: set[Source] = set()  # the sources that the claims depend on
 
     async def compare(self, items: list[Item]) -> list[Item]:
-        """Add to each shared target that has changed or is in conflict the fields in which its other parents want other values.
+        """Find the fields in which the other parents of a shared target want other values, and store them in `Desired.peers`.
 
-        The result is in `Desired.peers`.
+        Only the targets that have changed or are in conflict are compared.
         """
         compared: dict[Key, Desired] = {}
         for uid, targets in sorted(_targets_to_compare(items).items()):
@@ -71,7 +74,7 @@ class Peers:
             async for key, of_other in paced(rendered.desired.items()):
                 mine = compared.get(key, targets[key])
                 if of_other.policy.condition not in (None, mine.policy.condition):
-                    continue  # it may not want to write the value that it renders
+                    continue  # its own condition may keep the other parent from writing the value
                 peer = other.manager, tuple(differences(mine.manifest, of_other.manifest))
                 compared[key] = replace(mine, peers=(*mine.peers, peer))
 
@@ -80,9 +83,10 @@ class Peers:
         return [replace(item, desired=compared[item.key]) if item.key in compared else item for item in items]
 
     async def without_granted(self, subjects: Mapping[Key, Subjects], items: Mapping[Key, Item]) -> dict[Key, Subjects]:
-        """Remove from the subjects of shared bindings the people whom an equal or superior parent may still name.
+        """Return the subjects of shared bindings without the people whom an equal or superior parent may still name.
 
-        If it is unknown what such a parent wants, no subject of its binding is returned.
+        The caller may revoke only the access of the people that remain. If it is unknown what such a parent wants, no subject of
+        its binding remains.
         """
         by_parent: dict[str, set[Key]] = {}
         for key in subjects:
@@ -136,7 +140,11 @@ class Peers:
         return claims
 
     async def _unpermitted_claims(self, owner: Owner, decision: Decision) -> list[Claim]:
-        """A claim for each other parent of a shared object, if none of them is known to be able to create it. Otherwise none."""
+        """Check whether any other parent of a shared object could create that object.
+
+        Returns no claim if one of them could, or if one of them is unknown. Otherwise it returns a claim for each of them, whose
+        `permitted` is False, or None if the dry run had no answer.
+        """
         unable = []
         for hold in decision.item.managed_by:
             other = self._plan_ctx.parent_of(hold.parent)
@@ -190,7 +198,7 @@ class Peers:
         title = self._title_of(other)
         false_conditions = await self._false_conditions(found)
 
-        # Find the removed targets that it wants, and keep those from which the removal would take something.
+        # Find the removed targets that the other parent wants. Keep only those whose removal would take something from it.
         keys = [
             *_rendered_and_wanted(found, other, removals, false_conditions, related=related),
             *_possibly_wanted(found, other, removals, named, related=related),
@@ -298,9 +306,10 @@ class Peers:
         return groups, asked, named
 
     async def _may_create(self, other: Parent, owner: Owner, decision: Decision) -> bool | None:
-        """Whether another parent could create the object as it is now. None if the dry run has no answer.
+        """Whether another parent could create the object as it is now, according to a dry run as its ServiceAccount.
 
-        Only a TenantResource is checked, and any local parent if the owner belongs to the platform. All others count as able.
+        Returns None if the dry run gets no answer. A TenantResource is always checked, and another local parent only if the owner
+        belongs to the platform. For all other parents, the answer is True.
         """
         plan_ctx = self._plan_ctx
         key = decision.key

@@ -51,7 +51,10 @@ CONDITION_PERIOD = 60.0
 async def propose(
     plan_ctx: PlanContext, parent: Parent, records: Mapping[Key, Record], request: PlanRequest, intent: Intent | None = None
 ) -> Proposal:
-    """`plan_units` within the delete budget, for a preview. `intent` replaces the parent's own."""
+    """Plan the parent like `plan_units`, and also apply the delete budget. `intent` replaces the parent's own.
+
+    Previews call this. A reconcile calls `plan_units`, and checks the budget once for all its batches.
+    """
     intent = intent or parent.intent()
     proposal = await plan_units(plan_ctx, parent, intent, indexed(records), request, {})
     return with_delete_budget(proposal, parent, records, request, departures(intent, plan_ctx.tenancy, plan_ctx.reserved))
@@ -74,7 +77,8 @@ async def plan_units(
     if skipped := skipped_named_namespaces(parent, records.units):  # a parent from before an upgrade may skip `kube-*`
         units = [unit for unit in units if unit.namespace not in skipped]
 
-    # 2. Read the sources, and render. A rendering that exceeds the memory of concurrent plans is repeated with new inputs.
+    # 2. Read the sources, and render. A large rendering may have to wait for the memory of other plans. It is then discarded and
+    # repeated, so each call builds its own `Inputs`.
     async def read_and_render() -> tuple[Inputs, Rendering]:
         inputs = Inputs(
             plan_ctx.reader, plan_ctx.renderer, parent, intent, plan_ctx.tenancy, actor, plan_ctx.note, plan_ctx.rbac_options
@@ -191,6 +195,7 @@ def _undo_of_reads(reads: Reads) -> Callable[[], None]:
 
 
 async def _owner(plan_ctx: PlanContext, parent: Parent, intent: Intent, identity: Identity) -> Owner:
+    """Collect the facts about the parent for its decisions, including those that only a plan with a rendering needs."""
     may_freeze = bool(intent.instance and plan_ctx.instances and plan_ctx.instances.may_freeze(parent, intent))
     predecessor = await read_hooks_of(parent).read_predecessor(plan_ctx.reader, parent)
     return replace(owner_of(parent, identity, plan_ctx.accounts), may_freeze=may_freeze, predecessor=predecessor)

@@ -50,7 +50,14 @@ _ITEM_SOURCES = ""
 
 
 class Survey(Findings):
-    """The findings from the planner's proposals. Call `add` for each batch, and then `conclude`."""
+    """What the plans of all units show about a rollout.
+
+    Call `add` for each batch, and then `conclude`. During the rollout, three methods tell which failures count:
+
+    - `can_halt` judges a problem of rendering.
+    - `is_ignored` judges a target that has failed or is leaving, and whose item may be the cause.
+    - `failed_before` tells whether a target or a whole group was already failing when the rollout began.
+    """
 
     def __init__(self, intent: Intent, spec: Rollout, items: Items, previous: Survey | None = None) -> None:
         super().__init__(intent, spec)
@@ -63,15 +70,16 @@ class Survey(Findings):
         self._selections = selection_digests(intent)  # of the fields that select the items
         self._item_digests: dict[tuple[str, str], str] = {}  # by part and group path
         self._earlier_items = previous._item_digests if previous else None  # from a survey of the same rollout and spec
-        self._counting_parts: set[str] = set()  # those whose failure can be blamed on the rollout
+        self._counting_parts: set[str] = set()  # the parts whose failure can be blamed on the rollout
         self._counting_index = PartIndex(())  # finds those parts for a record
         self._item_sources = ItemSources(items)  # the sources that are read only for items
 
         # The inputs.
-        self._pinned: dict[Source | None, str] = {}  # their digests
+        self._pinned: dict[Source | None, str] = {}  # the digest of each source, and of the parent
         self._readers: dict[Source, set[SourceReader]] = defaultdict(set)
-        self.shared_sources: set[Source] = set()  # those that several units read
-        self.kept_reads: Reads = {}  # their content, while a newer version waits for the end of this rollout
+        self.shared_sources: set[Source] = set()  # the sources that several units read
+        # The content of the shared sources. `Waves` keeps it while a newer version must wait for the end of this rollout.
+        self.kept_reads: Reads = {}
 
     @property
     def items(self) -> Items:
@@ -127,7 +135,10 @@ class Survey(Findings):
             self._readers[source].update(reader for reader in readers if not reader.for_item)
 
     def conclude(self, records: RecordIndex, *, is_running: bool) -> None:
-        """Compute the results, after all units are planned. A rollout `is_running` if its records have their baselines."""
+        """Compute the results, after all units are planned.
+
+        `is_running` means that the rollout has begun, so that each record has its *baseline*: its payload from before that.
+        """
         if self._item_digests:
             self._counting_parts = parts_that_count(records.values(), self._item_digests, is_running=is_running)
             self._counting_index = PartIndex(self._counting_parts)
@@ -224,7 +235,10 @@ class Survey(Findings):
         return not may_be_deselected and not self._counts_for_rollout(record)
 
     def _counts_for_rollout(self, record: Record) -> bool:
-        """Whether a target's failure can be blamed on the rollout: it needs no item, or its team has left its item unchanged."""
+        """Whether a target's failure can be blamed on the rollout.
+
+        It can if the spec renders the target without an item, or if the team has left one of the target's items unchanged.
+        """
         if not record.item_digest or is_shared_with_spec(record.item):
             return True
         return any(part in self._counting_parts and not self._ignores(part) for part in self._counting_index.possible(record))

@@ -63,14 +63,14 @@ def with_sharers(
     frozen: frozenset[str] = frozenset(),
     is_unplanned: Callable[[str], bool] | None = None,
 ) -> dict[Key, Desired]:
-    """Return the desired targets, of which one that also belongs to a failed or an unplanned unit stays shared.
+    """Return the desired targets. A target stays shared if it also belongs to a unit that has failed or is not planned.
 
     `is_unplanned` tests for the units that this plan does not render completely. It is None if the plan renders all.
     """
     failures = rendering.failures(intent, tenancy)
     sharers = _sharers_of_access(rendering, failures, records)
 
-    # Mark the recorded targets as shared that only one working unit renders, but others may want too.
+    # A recorded target stays shared if only one working unit renders it now, but a failed unit may want it too.
     kept = {key for key, producers in sharers.items() if _spans_units(producers)}
     kept |= _shared_with_failures(rendering, intent, records, sharers.keys())
     kept = {key for key in kept if key in records and rendering.desired[key].unit != SHARED}
@@ -105,7 +105,10 @@ def _sharers_of_access(rendering: Rendering, failures: Failures, records: Record
 
 
 def _shared_with_failures(rendering: Rendering, intent: Intent, records: RecordIndex, access: Set[Key]) -> set[Key]:
-    """The targets without a list of sharers that a failure may share: those of a failed item, and the data of a failed unit."""
+    """The rendered targets that a failed producer may want too, apart from those in `access`, whose records list their sharers.
+
+    For a failed item, any of its targets counts. For a failed unit, only a target with data counts.
+    """
     if not rendering.problems:
         return set()
     kept = set()

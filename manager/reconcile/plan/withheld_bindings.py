@@ -39,8 +39,8 @@ async def withheld_bindings(
 
     still_rendered, replacing = _sort_withheld(rendering, records, inputs)
 
-    # The other bindings count as dropped only if their items were rendered completely. An item that has only lost a target
-    # to another item was.
+    # A binding that is no longer rendered counts as dropped only if its item was rendered completely. An item counts as
+    # complete if its only fault is that another item has one of its targets.
     ignoring_rivals = replace(rendering, failed_items=rendering.incomplete_items)
     known = {
         key: record
@@ -63,9 +63,10 @@ async def withheld_bindings(
 def _sort_withheld(
     rendering: Rendering, records: Mapping[Key, Record], inputs: Inputs
 ) -> tuple[dict[Key, list[Desired]], dict[str, set[str]]]:
-    """Divide the withheld bindings into those that their item has in `records`, and those that are new to it.
+    """Divide the withheld bindings into those that are recorded for their item, and those that are new to their item.
 
-    Returns the renderings of the former by key, and the people of the latter by the digest of their item.
+    The first result has the renderings of each recorded binding. The second has the people that the new bindings name, by the
+    digest of their item.
     """
     still_rendered: dict[Key, list[Desired]] = {}
     replacing: dict[str, set[str]] = {}
@@ -95,7 +96,8 @@ def _decide_dropped(item: Item, record: Record, replacing: Mapping[str, set[str]
 
     A person whom a new binding of that item names stays until the new binding exists.
     """
-    digests = listed_digests(record.item) or replacing.keys()  # a record of very many items lists none, and stands for all
+    # The record of a target of very many items does not list them. Any of the failed items may then be one of them.
+    digests = listed_digests(record.item) or replacing.keys()
     named = _union(replacing.get(digest, ()) for digest in digests)
     return with_change(Decision(replace(item, named=named), Verb.REMOVE, Reason.INVALID), PendingChange(waves=True))
 

@@ -60,16 +60,17 @@ async def confirm_removals(
     is_changed = partial(_is_changed, planned, current.tenancy)
     rendered = await sample(current, parent, intent, intent.groups, keys, now, is_changed)
 
-    # 4. If that fails, only data stays, and a target that just one unit can render.
+    # 4. If a changed unit fails to render, only two kinds of targets stay: data, and a target that just one unit can render.
     # Otherwise a tenant that keeps changing and fails to render could keep the access in other units.
     kept_by_failure = {record.key for record in records if has_data(record) or unit_for(intent, record.key)}
     return current, returned.union(rendered.desired, kept_by_failure.intersection(rendered.unknown))
 
 
 def _is_of_any_namespace(record: Record, *, by_tenant: bool) -> bool:
-    """Whether any namespace may render the target, so that all must be read.
+    """Whether any namespace may render the target, so that all namespaces must be read.
 
-    That is also so if its item is in another namespace. Reading all for each deleted item is too costly, except for data.
+    That is also true of a target whose item is in another namespace. But to read all namespaces for each deleted item would be
+    too costly, so such a target counts only if it has data.
     """
     has_item_elsewhere = bool(record.item) and item_key(record.item).namespace != record.key.namespace
     if has_item_elsewhere and has_data(record):

@@ -39,11 +39,14 @@ class Judged(NamedTuple):
 
     plan: Plan
     evidence: Evidence
-    sources: set[Source]  # those of other parents, on which the claims depend
+    sources: set[Source]  # the sources of other parents on which the claims depend
 
 
 async def gather(plan_ctx: PlanContext, plan: Plan, inventory: InventoryView, applies: Applies, now: datetime) -> Evidence:
-    """The evidence for the first gates. `pass_gates` reads the rest. Raises the problems of reading."""
+    """Collect the evidence that the first gates need. Raises the problems of reading.
+
+    The claims, contents and references stay empty. `pass_gates` reads them later, for the removals that get that far.
+    """
     parent = inventory.parent
     bindings = [removal for removal in plan.removals if removal.verb != Verb.ORPHAN and is_binding(removal.key)]
     subjects = {}

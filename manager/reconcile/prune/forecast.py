@@ -40,28 +40,36 @@ class BindingForecast:
 
     owner: Owner
     tenancy: Tenancy
-    bindings: list[Decision] = field(default_factory=list)  # those that differ from their manifests, or have none
-    removals: list[Decision] = field(default_factory=list)  # of all kinds, for the delete budget; none without a binding
+    bindings: list[Decision] = field(default_factory=list)  # for the bindings that differ from their manifests, or have none
+    # The removals of all kinds, because the delete budget counts them together. Empty if no binding is among them.
+    removals: list[Decision] = field(default_factory=list)
     has_left: Callable[[Record], bool] = lambda _record: False  # whether a target's unit has left the scope
     postponed: Callable[[Decision], bool] = lambda _decision: False  # whether it waits for its wave
     waves: Waves | None = None  # the rollout from which `postponed` comes; a blocked parent continues it with `pace_access`
 
     def split(self, plan: Plan) -> tuple[Plan, Plan]:
-        """Split the plan of a blocked parent. The second part has this forecast's removals in units that are still selected."""
+        """Split the plan of a blocked parent in two.
+
+        The first plan has the decisions about the units that have left the scope. The second has the removals that this forecast
+        has found in the units that are still selected.
+        """
         in_scope = {removal.key for removal in plan.removals if removal.item.record and not self.has_left(removal.item.record)}
         in_scope.intersection_update(removal.key for removal in self.removals)
         others = plan.having(decision for decision in plan.decisions if decision.key not in in_scope)
         return others, plan.having(removal for removal in plan.removals if removal.key in in_scope)
 
     def unfinished(self, decision: Decision) -> Unfinished:
-        """A decision that is not executed now, with the cause for which a full reconcile would skip it too, if any."""
+        """Pair a decision that is not executed now with the reason for the status: its wave, a wait, or its own reason."""
         if self.postponed(decision):
             return Unfinished(decision, Reason.ROLLOUT_PENDING)
         return Unfinished(decision, Reason.WAITING if decision.writes else decision.reason)
 
 
 async def forecast_bindings(ctx: ReconcileContext, state: ParentState, *, can_render: bool = True) -> BindingForecast:
-    """Plan all units without changing a target or a record. Without a rendering, it knows only which units have left."""
+    """Plan all units without changing a target or a record.
+
+    If the parent cannot be rendered, the forecast shows only which bindings are in units that have left the scope.
+    """
     plan_ctx = ctx.scheduler.plan_context(state.parent)
     forecast = BindingForecast(owner_of(state.parent, state.last_plan.identity), plan_ctx.tenancy)
     if not has_bindings(state):

@@ -68,6 +68,7 @@ async def prune(
     pruning = replace(pruning, stopped=stopped, adjust=adjust)
     of_people, others = pruning.split(plan)
 
+    # Both executions can concern the same unit. A success in the second must not reset the back-off for a failure in the first.
     earlier = dict(state.retries.attempts)
     if of_people.decisions:
         await pruning.execute(of_people)
@@ -174,13 +175,13 @@ class Pruning:
         return plan.having(decision for decision in plan.decisions if decision.key not in outdated)
 
     def _follow_claims(self, judged: Judged) -> Plan:
-        """Arrange for a reconcile when a claim of another parent ends."""
+        """Return the judged plan, and arrange for a reconcile when a claim of another parent ends."""
         evidence = judged.evidence
         if not any(evidence.claims.values()):
             return judged.plan
 
         # The other parent may copy the target from a source (`claim.via`) that this parent removes too.
-        # Its claim then ends when both removals are due, so this one waits for the other.
+        # The claim ends once that source is removed, so the removal of the target waits until the removal of the source is due.
         losing_source = set[Key]()
         for key, claims in evidence.claims.items():
             if any(self._is_delayed(claim.via) for claim in claims):
@@ -193,7 +194,10 @@ class Pruning:
         return plan
 
     def _is_delayed(self, key: Key | None) -> bool:
-        """Whether a removal waits for its delay, or for the reconcile after it. An overdue one must not hold back others."""
+        """Whether a removal still waits for its brief delay, or for the reconcile that follows the delay.
+
+        A removal that has waited longer than that no longer counts, so that it cannot hold back others.
+        """
         since = None if key is None else self.state.retries.unwanted.get(key)
         return since is not None and self.ctx.clock.monotonic() < since + self.ctx.settings.patience + SHORT_WAIT
 

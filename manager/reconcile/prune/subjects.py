@@ -91,7 +91,8 @@ async def judge_access(
 ) -> tuple[dict[Key, Verdict], list[Key]]:
     """The verdict on each binding, and the bindings whose verdict depends on another parent. It only reads."""
     items = {key: concerned[key].decision.item for key in subjects}
-    # An empty verdict means that nobody is withdrawn. Otherwise, the people whom another parent grants the access are left out.
+    # Ask the other parents of a shared binding only if someone is withdrawn, which an empty verdict rules out. A person whom
+    # another parent still names keeps the access.
     shared = [key for key, item in items.items() if item.managed_by and rule.judge(concerned[key], subjects[key]) != Verdict()]
     peers = Peers(plan_ctx, rule.inventory.parent, rule.now)
     own = subjects | await peers.without_granted({key: subjects[key] for key in shared}, items)

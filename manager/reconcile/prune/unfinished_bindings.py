@@ -27,7 +27,10 @@ def has_bindings(state: ParentState) -> bool:
 
 
 def unfinished_bindings(proposal: Proposal) -> list[Decision]:
-    """The decisions about the bindings that differ from their manifests or have none, apart from the removals."""
+    """From a proposal: the decisions about the bindings that differ from their manifests or have none.
+
+    Removals are left out. `remaining_bindings` covers those after the step "prune".
+    """
     bindings = (decision for decision in proposal.plan.decisions if is_binding(decision.key) and decision.verb not in PRUNES)
     # A failed item applies nothing, but `withheld` has the decision that its binding would get, which shows whom it withdraws.
     bindings = (proposal.withheld.get(decision.key, decision) for decision in bindings)
@@ -36,9 +39,9 @@ def unfinished_bindings(proposal: Proposal) -> list[Decision]:
 
 
 def unrendered_bindings(records: Iterable[Record], has_left: Callable[[Record], bool] = lambda _record: False) -> list[Decision]:
-    """A Skip for each binding among these targets, which could not be rendered.
+    """Build a Skip for each binding among these records, whose targets could not be rendered.
 
-    Only one that has left the scope is known to be unwanted.
+    Such a binding is known to be unwanted only if its unit has left the scope.
     """
     bindings = (record for record in records if is_binding(record.key))
     return [
@@ -50,7 +53,7 @@ def unrendered_bindings(records: Iterable[Record], has_left: Callable[[Record], 
 def replacements_in(state: ParentState, bindings: Iterable[Unfinished]) -> Replacements:
     """The desired bindings among these, which may replace one that is removed.
 
-    One that waits for its wave is left out, because it must not delay a removal that does not.
+    One that waits for its wave is left out, because it must not delay a removal that is due now.
     """
     desired = (decision.item.desired for decision, cause in bindings if cause != Reason.ROLLOUT_PENDING)
     return Replacements(filter(None, desired), state.records)
@@ -72,7 +75,7 @@ def remaining_bindings(state: ParentState, pruned: Plan) -> list[Unfinished]:
 
 @dataclass(slots=True)
 class UnfinishedBindings:
-    """Collects these bindings from the steps of one reconcile."""
+    """Collects the bindings that the steps of one reconcile have neither applied nor removed."""
 
     state: ParentState
     found: dict[Key, Unfinished] = field(default_factory=dict)

@@ -22,7 +22,7 @@ def poll_removals(ctx: ReconcileContext, state: ParentState) -> Result:
     waiting = list(records.with_reason(Reason.CONTENTS_PENDING))
     waiting += [record for record in records.with_reason(Reason.CONFIRMATION_PENDING) if is_container(record.key)]
 
-    # A kind is the group and the kind of a key. A deleted parent polls them all.
+    # A terminating target is polled if its kind has no watch, or if the parent is deleted. `key[:2]` is the group and the kind.
     terminating_kinds = {tally.key[:2] for tally in records.counts if tally.reason == Reason.TERMINATING}
     if unwatched := {kind for kind in terminating_kinds if state.parent.deleting or not index.synced(*kind)}:
         waiting += [record for record in records.with_reason(Reason.TERMINATING) if record.key[:2] in unwatched]

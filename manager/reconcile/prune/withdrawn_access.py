@@ -56,9 +56,10 @@ class WithdrawnAccess:
 
     owner: Owner
     staying: Sequence[Unfinished]  # they are neither applied nor removed now
-    due: DueRemovals | None = None
-    departed: DepartedTargets | None = None
-    units_to_apply: frozenset[str] = frozenset()  # a concurrent step may have had a newer manifest of their bindings
+    due: DueRemovals | None = None  # the removals that a forecast has found
+    departed: DepartedTargets | None = None  # only for a blocked parent
+    # The units to requeue, because a binding there needs an apply. A concurrent step may have had a newer manifest of it.
+    units_to_apply: frozenset[str] = frozenset()
 
 
 @value_class

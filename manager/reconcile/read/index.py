@@ -105,7 +105,7 @@ class TargetIndex:
         return line is not None and line.startswith(f"{metadata['uid']} {metadata['resourceVersion']} ")
 
     def note(self, key: Key, live: Live) -> tuple[Live | None, Live]:
-        """Like `put`, for metadata that is already extracted."""
+        """Like `put`, but for a `Live` that has already been made from the manifest."""
         before = self.live(key)
         if before is not None and older(live.version, before.version):
             return before, before

@@ -50,7 +50,12 @@ class LiveReader:
         return await self._denials.explain(self.reader, problem, self.argument)
 
     def cached(self, resource: Resource, key: Key, record: Record | None, *, fresh: bool = False) -> tuple[bool, Live | None]:
-        """Whether the live state is known without a request, and that state."""
+        """Look a target up without a request. There are three results:
+
+        - `(True, live)`: the index has the target, and the parent has recorded and owns it.
+        - `(True, None)`: the target counts as absent.
+        - `(False, ...)`: the target must be read from the API server, which `live` does.
+        """
         if not resource.plural:  # such as the record of a faulty manifest, which was never applied
             return True, None
 

@@ -90,7 +90,7 @@ class PlanContext:
     refresh: Refresh | None = None  # None if `tenancy` is not from a cache
     await_tenancy: Callable[[], Awaitable[None]] | None = None  # waits until that cache is current, or raises a Problem
     budget: SourceBudget = field(default_factory=SourceBudget)  # limits the size of the lists that are read
-    keeps_roles: Callable[[Parent], bool] = lambda _parent: False  # it has the binding of a prune role
+    keeps_roles: Callable[[Parent], bool] = lambda _parent: False  # the parent keeps a role with which it can still prune
     deleted_roles: Callable[[Parent], Sequence[Key]] = lambda _parent: ()  # the prune roles that stay for its targets
     memory: PlanMemory | None = None  # limits the memory of the concurrent plans of local parents
     rbac_options: str = ""  # the options of a command that name its files and its cluster

@@ -4,6 +4,8 @@ A group has *queries*, such as "the Secrets with this label". For one unit, a qu
 result is *screened*, which leaves out the objects that descend from the same query, so that a parent does not feed on its own
 output. `Inputs` also collects the sources to watch, and the *findings*: hints for the status, such as an empty result.
 Throughout, `place` is the field path of a query, such as `spec.resources[0].forEach`.
+A source is either read for one unit, such as a list in that unit's namespace, or shared by all units. The units are read in
+*steps* of a few at a time. The sources of single units are dropped after each step, and the shared ones stay.
 """
 
 import asyncio
@@ -86,22 +88,24 @@ class Inputs:
     actor: Actor
     note: Callable[[str], None] = lambda _text: None  # reports that an optional source is missing
     rbac_options: str = ""  # the options for the `copyhold rbac` command that a remedy suggests
-    common: Reads | None = None  # the sources of all units, if several batches share them
+    # The shared sources, if several batches use the same reads. A rollout pins these reads.
+    common: Reads | None = None
     records: RecordIndex | None = None  # the inventory, if the rendering is for the parent's own plan
     all_groups: Sequence[Group] = ()  # if `intent` has only some of them
     only_items: dict[str, set[Key]] = field(default_factory=dict)  # for the units of which only some parts are planned
 
     # What the reads have found out.
     sources: dict[Source, set[str]] = field(default_factory=dict)
-    readers: dict[Source, set[SourceReader]] = field(default_factory=dict)  # of the `common` sources
+    readers: dict[Source, set[SourceReader]] = field(default_factory=dict)  # who reads each `common` source
     unserved: bool = False  # a queried kind is not served yet, so it cannot be watched
     findings: dict[str, list[Finding]] = field(default_factory=dict)  # by unit
     bases: Bases = field(default_factory=Bases)
     item_digests: dict[tuple[str, str], str] = field(default_factory=dict)  # of the units' own items, by part and group path
+    # The objects that each use of a source has found. `uses` reports them.
     _uses: dict[tuple[Source, SourceUse], list[Key]] = field(default_factory=dict)
 
     # Caches.
-    _reads: Reads = field(default_factory=dict)  # the sources of all units that are not in `common`
+    _reads: Reads = field(default_factory=dict)  # the shared sources that are not in `common`
     _local: Reads = field(default_factory=dict)  # the sources of single units, until the end of the step
     _visible: dict[int, tuple[list[Manifest], list[Manifest]]] = field(default_factory=dict)  # by the id of a list
     _screened: dict[tuple[Source, str], Screened] = field(default_factory=dict)  # by the field path of the query
@@ -116,7 +120,7 @@ class Inputs:
     def step(self, budget: SourceBudget) -> Iterator[Step]:
         """Read the sources of some units in this block, and count the size of the lists against the budget.
 
-        Yields the count for the lists of single units, which are discarded at the end of the block. The sources of all units
+        Yields the count for the lists of single units, which are discarded at the end of the block. The shared sources
         count separately, so that one large namespace cannot make them fail.
         """
         with budget.step() as local, budget.step() as self._shared_step:
@@ -127,7 +131,7 @@ class Inputs:
                 self._local.clear()
                 self._visible.clear()
                 self._screened.clear()
-        # The sources of all units stay, so they count towards the memory of the plan.
+        # The shared sources stay, so they count towards the memory of the plan.
         if not self._shared_step.is_exceeded:
             keep(self._shared_step.size)
         check_kept()
@@ -156,6 +160,7 @@ class Inputs:
         can_be_pinned = not is_in_own_namespace and not unpinned
         if self.common is not None and can_be_pinned:
             self.readers.setdefault(source, set()).add(SourceReader(unit.key, subject.ref, bool(subject.item)))
+        # A list in the unit's namespace is dropped after the step, unless a rollout may need it for its digests.
         is_list_for_templates = not (copied or query.name)
         is_own_list = is_list_for_templates and is_in_unit_namespace
         local = is_own_list and self.intent.rollout is None
@@ -164,7 +169,8 @@ class Inputs:
 
         # 3. Leave out the query's own output.
         if (source, place) not in self._screened:
-            # All units share the source of a copy, also the one that contains it.
+            # The ID of a query depends on its source. For a copy, that is the real source and not the watched one, so that the
+            # unit whose namespace contains the source gets the same ID as all others.
             identifying_source = source if copied else watched
             self._screened[source, place] = self._screen(items, subject.group, query, identifying_source, place, purpose)
         screened = self._screened[source, place]
@@ -178,6 +184,7 @@ class Inputs:
         is_shared = copied or (bool(namespace) and not is_in_own_namespace)
         self._note_use(source, SourceUse(place, is_shared, "" if copied else screened.query), screened)
         is_empty = not screened.items and not screened.looped
+        # If screening has emptied a list for the templates, the query did find objects, so no hint calls it empty.
         has_own_output = bool(items) and is_list_for_templates
         if is_empty and not has_own_output:
             self.add_finding(unit, query_finding(place, query, namespace, found=False, copied=copied), subject.item)
@@ -298,9 +305,13 @@ class Inputs:
     async def read(
         self, source: Source, unit: str = "", watched: Source | None = None, *, unpinned: bool = False, local: bool = False
     ) -> list[Manifest]:
-        """Read a source, and record it (or `watched`) as a source of the unit.
+        """Read a source, and record that a change of it concerns the unit. `watched` is recorded in its place, if it is given.
 
-        An `unpinned` source is read anew, and not from the reads that a rollout pins. A `local` one is kept only for this step.
+        The result is cached in one of three places:
+
+        - until the end of the step, if it is `local` or is read for one `unit`
+        - in `common`, which the batches share and a rollout pins
+        - in this object alone, if it is `unpinned` or there is no `common`
         """
         self.watch(watched or source, unit)
         local = local or bool(unit)

@@ -58,10 +58,13 @@ async def render(
     subjects = _subjects(units, groups, inputs, plan_ctx.tenancy)
     answers = await render_in_steps(plan_ctx, inputs, intent, subjects, now)
     for subject in subjects:
-        if subject.group.for_each:  # note its basis even without an answer: its last item may have been deleted
+        # Note the basis of each group with `forEach`, which later tells whether only a change in the unit has withdrawn a target.
+        # A group whose last item was deleted has no answer, so the next loop would miss it.
+        if subject.group.for_each:
             inputs.bases.with_basis(subject)
 
-    # 2. Record the failures, and give each document its `Place`. `independent` has those that ignore their group's context.
+    # 2. Record the failures, and give each document its `Place`. For each group, `independent` names the documents that do not
+    # use the group's context, and therefore do not descend from its sources.
     independent = {ref.path: frozenset[str]() if group.for_each else independent_targets(group) for group, ref in groups}
     documents: list[tuple[Document, Place]] = []
     async for origin, answer in paced(answers):
@@ -194,9 +197,10 @@ def _with_places(
 
 
 def _lineage(document: Document, origin: Origin) -> Lineage:
-    """The sources from which a document descends: for a template, its context and its item.
+    """The sources from which a document descends. A query uses this lineage to leave out its own output.
 
-    A copy has its own lineage. It does not descend from the context, but it does descend from its item.
+    A document from a template descends from its context and its item. A copy descends from its source and its item, but not from
+    the context.
     """
     if document.lineage is None:
         return origin.lineage

@@ -4,6 +4,7 @@ A job is a group with all that its templates need, so that a worker can render i
 queries: `forEach` selects its items, `context.resources` the lists for its templates, and `namespacedItems` the objects to copy.
 Each query is rendered, read, and then filtered by its CEL expression `where`.
 Throughout, `place` is the field path of a query, and a *finding* is a hint for the status.
+The *lineage* of an object names the queries from which it descends, so that a query can leave out its own output.
 """
 
 import asyncio
@@ -38,10 +39,13 @@ EVALUATIONS = 2
 """The concurrent evaluations of `where` in a step. Each has the variables for all objects of its query."""
 
 ENTRY_BYTES = 512
-"""What a selected item or a copy counts towards the memory of a plan. Their number is a product of units, items and sources."""
+"""The bytes that each selected item or copy counts towards the memory limit of a plan.
+
+They are counted because their number is the product of the numbers of units, items and sources.
+"""
 
 MEMBER_BYTES = 8
-"""The same for a member of a list that `where` has filtered."""
+"""The bytes that each object of a context list counts towards that limit, if `where` has filtered the list."""
 
 _NO_SELECTION = ""
 """`ItemDigest.selection` if it is unknown whether the team or the parent has deselected an item."""
@@ -138,9 +142,10 @@ class Jobs:
             key = Ref.of(manifest).key
             own = subject._replace(item=str(key))
             if subject.owns_items_in(key.namespace):
-                # The digest lets a rollout tell who has changed an item. If it includes the fields that select the items, an
-                # item that is gone counts as removed by its team. That is not certain for an item that is also a target of this
-                # parent, because a rollout can delete or relabel it.
+                # The digest lets a rollout tell whether the team or the parent has changed an item. It normally covers
+                # the fields of the spec that select the items: if those are unchanged and the item is gone, its team has removed
+                # it. They are left out for an item that is also a target of this parent, because a rollout can delete or
+                # relabel that item.
                 is_target = key in (inputs.records or ())
                 digest = item_digest(query, manifest, _NO_SELECTION if is_target else self._selections[place])
                 inputs.item_digests[part(own.unit.key, own.item), own.ref.path] = digest
@@ -281,6 +286,7 @@ class Jobs:
         offered = {"each" if name == "item" else name: value for name, value in variables.items()}
         used = {name: value for name, value in offered.items() if name in names}
 
+        # Units share the result if they have the same objects, and the same values of the variables that the expression uses.
         key = (place, id(found), *map(id, used.values()))
         if key not in self._verdicts:
             objects = self._inputs.visible(found.items, status=query.status)

@@ -32,7 +32,7 @@ class Rendering:
     observed: dict[Key, Live | None] = field(default_factory=dict)  # the live state on which a manifest depends
     failed_items: FailedItems = field(default_factory=FailedItems)
     unmerged: list[Desired] = field(default_factory=list)  # each accepted rendering, with its own unit and item
-    # The failed parts, each with its document if only the kind is unknown.
+    # The part of each failed item. The `Ref` names the document if its only fault is an unknown kind, and is otherwise None.
     faults: list[tuple[str, Ref | None]] = field(default_factory=list)
     withheld: list[Desired] = field(default_factory=list)  # the renderings of the failed items
     # `failed_items` without those whose only fault is that another item has one of their targets.

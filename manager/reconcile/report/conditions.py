@@ -94,10 +94,13 @@ def _warnings(status_input: StatusInput) -> tuple[dict[Reason, str], list[str]]:
 
 
 def _items_not_ready(status_input: StatusInput) -> tuple[str, Reason, str] | None:
-    """The condition ItemsNotReady, if only some items or units keep the parent from being Ready.
+    """The status, reason and message of the condition ItemsNotReady, which says that only some items or units fail.
 
-    The parents that depend on this one read it, so that one failing namespace does not stop them everywhere.
-    It is True if the spec has worked, and Unknown if it has not worked yet.
+    The parents that depend on this one read it, so that one failing namespace does not stop them everywhere:
+
+    - True: the spec has worked, so no dependent parent waits.
+    - Unknown: the new spec has not worked yet, so only new and edited dependent parents wait.
+    - None: the condition is left out, and Ready alone decides.
     """
     parent = status_input.parent
     is_stopped = status_input.parent_problem is not None or status_input.cordoned or parent.deleting

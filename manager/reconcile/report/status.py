@@ -83,9 +83,10 @@ def _applied_spec(status_input: StatusInput, status: Manifest) -> str:
 
 
 def _ended_behaviours(status: Manifest) -> set[OldBehaviour]:
-    """The behaviours from before an upgrade that end with this status. The parent keeps the others until its next edit."""
+    """The behaviours from before an upgrade that end with this status. The others last until the next edit."""
     ended = {OldBehaviour.KEEPS_DEPARTED_TARGETS, OldBehaviour.KEEPS_DEPARTED_TARGETS_IN_TENANT}
     if ready_of(status)["status"] == "True":
+        # Until it is Ready, such a parent waits for every failure of a dependency, and replaces no binding.
         ended.add(OldBehaviour.STRICT_WAITS)
     if all(entry["type"] != Reason.CLOSED_SINCE_UPGRADE for entry in status["conditions"]):
         ended.add(OldBehaviour.SKIPS_NAMED_SYSTEM_NAMESPACES)

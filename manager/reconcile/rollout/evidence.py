@@ -60,7 +60,11 @@ def wave_evidence(state: ParentState, rollout: RolloutState) -> Evidence:
     cannot_prune = {failure.unit for failure in state.last_plan.all_problems() if _failed_before(rollout, failure)}
 
     def is_ignored(record: Record) -> bool:
-        """Whether a target cannot halt the rollout: a rotation without `wait`, an older failure, or a failure of its item."""
+        """Whether a target cannot halt the rollout.
+
+        It cannot if it restarts workloads without `policy.wait`, if its failure is older than the rollout, or if its item is
+        the cause.
+        """
         if rollout.survey.current_groups.restarts_without_wait(record):
             return True
         is_left_over = record.unit in cannot_prune and not rollout.survey.is_rendered(record)
@@ -71,7 +75,8 @@ def wave_evidence(state: ParentState, rollout: RolloutState) -> Evidence:
     if not state.health or not current:
         return Evidence(unready)
 
-    # A status from before the apply proves nothing, so note the last such apply in each unit.
+    # A status from before the apply proves nothing. For each unit, find the time of the last apply among the targets with such a
+    # status. The list is sorted by time, so the last one stays in the dictionary.
     outdated = (state.records[key] for key in state.records.of((*current, SHARED)) if is_outdated(key))
     applies = sorted((record.last_apply, record.unit) for record in outdated if affects_wave(record) and record.last_apply)
     return Evidence(unready, {unit: parse_time(time) for time, unit in applies})

@@ -9,6 +9,9 @@ A reconcile calls these methods of `Waves` in order:
 
 `forecast` and `pace_access` serve the search for withdrawn access, which also runs outside these steps.
 The *fleet* is the units that take part. A unit is *pending* until its wave starts, and then *due* until it is applied.
+A *revision* identifies what a rollout distributes. Each new revision begins a new rollout. If the sources change so often
+that the last units would never be reached, the rollout is *starving*. It then keeps the content of its sources, and finishes with
+that content although a newer one exists, which makes it *superseded*.
 """
 
 from collections.abc import Callable
@@ -62,9 +65,9 @@ class Waves:
         self._had_no_rollout = False  # the status had none, so the parent is new or restored
 
     async def resume(self, units: frozenset[str] | None) -> frozenset[str] | None:
-        """The requested units, the units of a wave that has just started, and the units that are about to time out.
+        """Return the requested units, plus those of a wave that has just started and those that are about to time out.
 
-        A wave counts as started only if it was saved.
+        The progress is read from the stored status, because a wave counts as started only if it was saved. None means all units.
         """
         if (rollout := self._state.rollout) is None:
             return units
@@ -137,7 +140,7 @@ class Waves:
         state.rollout = RolloutState(progress, survey)
 
     async def _update_baselines(self, before: Progress, after: Progress) -> None:
-        """Record the payloads when a rollout starts, and forget them when it is complete."""
+        """When a rollout starts, note in each record the payload that its target had until then. Drop these notes at the end."""
         if (before.phase is Phase.COMPLETE) == (after.phase is Phase.COMPLETE):
             return
         update = without_baseline if after.phase is Phase.COMPLETE else with_baseline
@@ -180,7 +183,10 @@ class Waves:
         return postponed
 
     def pace_access(self) -> Result:
-        """After the forecast of a blocked parent, start or schedule the next wave of its withdrawn access."""
+        """Start or schedule the next wave in which a blocked parent ends its withdrawn access. Call it after `forecast`.
+
+        A blocked parent stores no rollout, so these waves are kept only in `state.access_waves`.
+        """
         state = self._state
         if self._forecast is None:
             state.access_waves = None

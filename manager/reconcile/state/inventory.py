@@ -1,5 +1,6 @@
 """Loads and saves the records of a parent's targets, in its status and in TargetRecords. A *shard* here is one TargetRecord.
 
+The *layout* says how many shards there are, and whether the records are divided by namespace or by name.
 `policy.state.writes` defines the order of the writes, which ensures that a crash loses no target.
 `Inventory` raises the cluster's problems, and:
 
@@ -53,12 +54,14 @@ ATTEMPTS = 5  # to write the status of a parent whose spec or metadata keeps cha
 class Inventory:
     """The stored records of one parent. It writes only differences, and `records` changes only after a complete save.
 
+    `write` is the normal save. `write_shards` saves only the TargetRecords, which can be enough before a few targets are created.
+    `amend` changes only fields of the status.
     The Lease should exclude other writers. A concurrent write is detected by resourceVersion, and raises Stale.
     """
 
     def __init__(self, cluster: Cluster, parent: Parent, record: Resource | None, resource: Resource, *, inline: bool) -> None:
-        self.any_count = False  # whether only the size of the parent limits the records in its status
-        self.expected = 0  # how many records a running fan-out will have
+        self.any_count = False  # for the library: the status may list any number of records, as long as they fit
+        self.expected = 0  # an estimate of the number of records after all batches, so that the layout changes only once
         self.records: dict[Key, Record] = {}
         self.failure: Problem | None = None  # why the last write failed
         self._byte_limit = MAX_PARENT_BYTES  # bytes up to which items may fill the parent
@@ -69,18 +72,20 @@ class Inventory:
         self._inline = inline  # whether the status may list the records
         self._stored = StoredInventory()
         self._shards: dict[str, Manifest] = {}  # each stored shard's metadata
-        self._saved_index: RecordIndex | None = None  # it differs from `records` only in its changed keys
-        self._sent: Manifest | None = None  # the status last sent, if the API server stored another one
+        # The index that was last loaded or saved. It notes the keys that have changed since, and `drain` returns those keys. A
+        # save of this very index therefore need not compare all records.
+        self._saved_index: RecordIndex | None = None
+        self._sent: Manifest | None = None  # the status last sent, if the API server has pruned or defaulted some of its fields
         self._maybe_stored: list[Manifest] = []  # the statuses that were sent without a clear response, oldest first
         # Identifies the controller to admission, which protects the status of a permit.
         self._admission_proof = parent.uid if parent.traits.signed_status else ""
         self._has_format = parent.traits.in_controller and not parent.traits.signed_status  # the status names its format
 
     def after(self, parent: Parent) -> Parent:
-        """The newer of `parent` and the latest response, with the saved status.
+        """Return the newer of `parent` and the response to the last save, with the saved status in either case.
 
-        If the parent was deleted just before the save, only the response may show that.
-        The watch event of the deletion then has the same resourceVersion.
+        If both have the same resourceVersion, the response wins. A parent that was deleted just before the save may show that
+        only in the response, and the watch event of the deletion then has the same resourceVersion.
         """
         if not older(self._version, parent.resource_version):
             return Parent(parent.kind, self._parent.object | {"status": self._parent.status})
@@ -201,7 +206,9 @@ class Inventory:
         plan = None
         free_bytes = self._byte_limit - stored_size(self._parent.object | {"status": status})
         in_waves = is_rolling_out(status)
-        knows_changes = index is saved_index and not self.any_count  # then only the changed `keys` are encoded again
+        # `plan_update` encodes only the shards of the changed `keys`. If it cannot be used or returns None, all records are
+        # planned.
+        knows_changes = index is saved_index and not self.any_count
         if index is not None and knows_changes:
             plan = plan_update(
                 uid, self._stored, index, keys, inline=self._inline, room=free_bytes, expected=self.expected, in_waves=in_waves
@@ -250,6 +257,7 @@ class Inventory:
             plan_write, inline=self._inline, room=free_bytes, any_count=self.any_count, expected=self.expected, in_waves=in_waves
         )
         arguments = self._parent.uid, self._stored, records
+        # `FULL` is the most records that one shard should have. Up to that number, they are encoded without a thread.
         return planning(*arguments) if len(records) <= FULL else await asyncio.to_thread(planning, *arguments)
 
     async def forget(self) -> None:

@@ -93,18 +93,19 @@ class ParentState:
     in_flight: InFlight = field(default_factory=InFlight)
     missing_accounts: dict[str, datetime] = field(default_factory=dict)  # when each was first missing during finalization
     deleted_without_finalizer: Parent | None = None  # the last version of such a parent
-    health: dict[Key, Checked] = field(default_factory=dict)  # every change of these targets triggers a reconcile
+    # The last health check of each target with `policy.wait`. Every change of such a target triggers a reconcile.
+    health: dict[Key, Checked] = field(default_factory=dict)
     rollout: RolloutState | None = None
     is_watched: bool = False  # the controller has waited for the watches on the recorded targets
     was_interrupted: bool = False  # the last reconcile has not reached its report
-    validated_generation: int = 0  # its templates and conditions are valid
+    validated_generation: int = 0  # the last generation whose templates and conditions were found valid
     status_lags: bool = False  # the TargetRecords have new targets that the status does not count yet
     revocations: Mapping[Key, Revocation] = field(default_factory=dict)  # the withdrawn access that remains
-    access_waves: AccessWaves | None = None  # while a dependency blocks a rollout
+    access_waves: AccessWaves | None = None  # the waves in which a blocked parent ends its withdrawn access
     orphans: list[str] = field(default_factory=list)  # `status.orphans`: digests of the orphans that it may take back
     request: RequestState = field(default_factory=RequestState)
     drift: Drift | None = None  # while the parent is cordoned
-    tolerated: Tolerated = frozenset()  # the failures that the next edit has not caused
+    tolerated: Tolerated = frozenset()  # the failures from before the last edit, which do not stop dependent parents
 
     def __post_init__(self) -> None:
         self.records = indexed(self.records)
@@ -130,7 +131,7 @@ class ParentState:
 
     @property
     def shared(self) -> bool:
-        """Whether any target is rendered by several units."""
+        """Whether any target is rendered by several units, or in two different ways."""
         return SHARED in self.records.units or self.has_duplicate
 
     @property
@@ -209,7 +210,10 @@ class ParentState:
         self.put_removals(proposal.plan)
 
     def accept_whole(self, proposal: Proposal) -> None:
-        """Replace the last plan of a parent that applies all targets or none. A failed rendering must not change its records."""
+        """Like `accept`, for a parent that applies all targets or none.
+
+        It replaces the last plan, and changes no record, because a failed rendering must leave the records as they are.
+        """
         self.last_plan = replace(
             self.last_plan,
             problems={self.parent.namespace: proposal.problems} if proposal.problems else {},

@@ -36,7 +36,7 @@ class Retries:
     rewrites: dict[Key, Rewrites] = field(default_factory=dict)  # the oldest first
 
     def poll_delay(self, now: float, *, waiting: bool) -> float | None:
-        """Seconds until the next check of a wait that no event ends. They double while the parent is `waiting`."""
+        """Seconds until the next check of a wait that no event ends. The delay doubles while the parent is `waiting`."""
         if not waiting:
             self.polling_since = None
             return None
@@ -54,7 +54,10 @@ class Retries:
         self.attempts.pop(unit, None)
 
     def reset_unchanged(self, earlier: Mapping[str, int], units: Iterable[str]) -> None:
-        """Forget the failures of the units that have not failed since `earlier`. A deleted item has no write that does so."""
+        """Forget the failures of the units that have not failed again since the `earlier` counts.
+
+        A write normally resets the count, but a deleted item has no write.
+        """
         for unit in units:
             if self.attempts.get(unit) == earlier.get(unit):
                 self.reset(unit)
@@ -91,12 +94,12 @@ class Retries:
         writes = earlier.writes if earlier is not None and earlier.generation == generation else 0
         self.rewrites[key] = Rewrites(writes + 1, now, generation)
 
-        # Forget the targets that have not been rewritten for long.
+        # Forget the targets whose last rewrite is well past the longest delay between two rewrites.
         while now - self.rewrites[oldest := next(iter(self.rewrites))].last > 2 * LONGEST_DELAY:
             del self.rewrites[oldest]
 
     def rewrite_wait(self, decision: Decision, generation: int, now: float) -> float:
-        """Seconds until a decision may write to a source again. A target that has settled is forgotten."""
+        """Seconds until a decision may rewrite a target that is also a source. Its count ends when it no longer changes."""
         rewrites = self.rewrites.get(decision.key)
         if rewrites is None:
             return 0.0

@@ -36,7 +36,8 @@ def requested_units(state: ParentState, intent: Intent, world: Tenancy, triggere
         selected=selected,
         waiting={record.unit for record in awaiting_replacement if record.unit not in selected},
     )
-    # The delete budget counts the removals of one plan, so that plan includes the data that is about to be deleted.
+    # The delete budget counts the removals of one plan. So include the parts whose removals only wait for a missing source,
+    # because their data is about to be deleted too.
     counted = (record.part for record in state.records.with_reason(Reason.SOURCE_PENDING))
     return names_of(widen(work_of(triggered.union(counted)), coupling))
 

@@ -123,7 +123,9 @@ async def _update_metadata(options: ExecuteOptions, owner: Owner, decision: Deci
     record = settle(replace(decision, item=replace(decision.item, live=after)), owner)
     mine = after.held_by(owner.manager)
     if record is not None and mine is not None:
-        fields = record.fields if _had_drifted(decision, owner) else mine.fields  # a true condition must still repair it
+        # If the target had drifted, keep the old digest of its fields. The drift is then still seen, and is repaired when the
+        # condition becomes true.
+        fields = record.fields if _had_drifted(decision, owner) else mine.fields
         record = replace(record, fields=fields, account=owner.account, created=decision.created)
     return Outcome(decision, record, live=after, wrote=True)
 

@@ -74,7 +74,12 @@ async def _attempt(cluster: Cluster, owner: Owner, decision: Decision) -> tuple[
 async def _resolve_rejection(
     cluster: Cluster, owner: Owner, decision: Decision, problem: Rejected, guard: RecreateGuard = UNGUARDED
 ) -> Decision | None:
-    """Take ownership of the live fields that the server rejected, or delete the object. Returns the next decision, if any."""
+    """Remove the cause of a rejected apply, and return the decision for the next attempt.
+
+    - If live fields that the manifest lacks are the cause, the parent takes them over, so that the next apply removes them.
+    - If the target may be recreated, it is deleted, and the result is its Create.
+    - Otherwise the result is None, and the rejection stands.
+    """
     if fields := leftovers(decision, problem):
         found = await read(cluster, owner, decision)
         return await patch(cluster, owner, decision, take_leftovers_patch(decision, owner, found, fields))
@@ -102,7 +107,8 @@ async def check_recreate(cluster: Cluster, owner: Owner, decision: Decision, pro
     create = Decision(replace(decision.item, live=None), Verb.CREATE, Reason.CHANGED, created=True)
     body = payload(desired, owner.parent, owner.account, created=True, title=owner.title)
 
-    # Some targets are recreated even without `policy.recreate`, but then no binding that the ServiceAccount itself may need.
+    # Some targets are recreated even without `policy.recreate`. In that case the live object must be read, to check that it is
+    # not a binding that the ServiceAccount itself may need.
     live = await try_read(cluster, owner, decision, required=not desired.policy.recreate)
     if live is not None and not desired.policy.recreate:
         check_not_needed(decision, owner, live)

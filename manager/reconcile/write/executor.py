@@ -117,7 +117,11 @@ async def _failure(options: ExecuteOptions, owner: Owner, decision: Decision, pr
 
 
 async def _act(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
-    """Run the action of the verb. Pruning falls back to any served version of the kind, if the recorded one was removed."""
+    """Run the action of the verb, and recover from two failures.
+
+    A removal whose recorded API version is no longer served uses another version. For a stale target, the hooks of the parent's
+    kind may give a decision that is executed at once.
+    """
     try:
         return await ACTIONS[decision.verb](options, owner, decision)
     except Gone as problem:

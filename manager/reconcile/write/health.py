@@ -50,7 +50,7 @@ class HealthChecks:
         return self._ctx.scheduler.plan_context(self._state.parent)
 
     def add(self, outcome: Outcome) -> None:
-        """Set the known health on the record of a target. If it is outdated, the target is Progressing until `run` reads it."""
+        """Set the last check on the record of a target, if it still holds. Otherwise the target is Progressing until `run`."""
         state = self._state
         key = outcome.decision.key
         desired = outcome.decision.item.desired
@@ -79,7 +79,8 @@ class HealthChecks:
     def repeat(self, keys: Iterable[Key], *, trust_watch: bool) -> None:
         """Make `run` read the healthy targets among `keys` again, unless a trusted watch shows that they are unchanged.
 
-        After one transient failure of such a read, the target keeps its health. Its wave would otherwise need another interval.
+        After one transient failure of such a read, the target keeps its health. Otherwise its wave would have to wait for the
+        interval between two waves again.
         """
         for key in keys:
             last_check = self._state.health.get(key)

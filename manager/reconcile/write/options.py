@@ -23,11 +23,11 @@ class ExecuteOptions:
     exists: Callable[[str], bool] = lambda _uid: True  # whether a parent exists
     holds: Callable[[], bool] = lambda: True  # whether this replica still has the Lease
     until: datetime | None = None  # nothing is applied from this time on
-    whole: bool = False  # after a failure, skip the later ranks (for a permit: the permissions)
-    width: int = WIDTH
+    whole: bool = False  # after a failure, skip the kinds that are applied later, such as the permissions of a permit
+    width: int = WIDTH  # the number of concurrent writes
     denials: Denials = field(default_factory=Denials)
     writers: asyncio.Semaphore | None = None  # limits the concurrent writes of several plans
     stopped: Stopped = never
     recreate: RecreateGuard = UNGUARDED
-    created_by: CreatedBy | None = None
+    created_by: CreatedBy | None = None  # whether another parent's inventory says that it has created a target
     finalizing: bool = False  # the parent is deleted, often together with the roles of its ServiceAccount

@@ -79,7 +79,9 @@ async def release(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
     decision = await repair_ownership(options.cluster, owner, decision) or decision
     found = await read_for_release(options, owner, decision)
 
-    # 1. A permit may have overridden fields of the object, and its record of them must be rewritten. Otherwise both are empty.
+    # 1. A permit may have overridden fields of the object, and keeps a record of them on the object. `record_patch` rewrites that
+    # record for this release. `end_patch` is only tried in a dry run, to check that the object stays valid after the permit.
+    # Without a permit, both are empty.
     record_patch, end_patch = exception_hooks_of(owner).before_release(owner, found)
     unrestricted = replace(owner, local=False)  # only a permit's record changes, which admission would refuse to a local parent
     try:
@@ -157,7 +159,10 @@ async def _other_creators(options: ExecuteOptions, decision: Decision) -> list[H
 
 
 async def orphan(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
-    """Remove only Copyhold's labels and annotations. Unconfirmed data loses only its protection."""
+    """Remove Copyhold's labels and annotations, and keep the object with its content.
+
+    Data whose deletion was not confirmed (`decision.keeps_origin`) loses its protection, but stays marked with its parent's name.
+    """
     key = decision.key
     resource = resource_for(decision)
     found = await read_metadata(options.cluster, resource, key, actor_for(owner))

@@ -79,7 +79,8 @@ class Restarts:
         stage = restart_of(reported).stage
         is_applied = record.ok and record.reason is not Reason.TERMINATING
         if is_applied and stage is not Stage.DONE:
-            # A team's later deployment must not make the parent unready.
+            # Once the restart has succeeded and no running wave has the unit, the health of the workloads no longer counts. A
+            # team's later deployment must not make the parent unready.
             has_passed = stage is not Stage.DUE and reported.ok and not self._is_in_wave(record)
             self._add(replace(record, restart=reported.restart), reported, waits=desired.policy.wait and not has_passed)
 
@@ -174,7 +175,10 @@ class Restarts:
         return patched, None
 
     def _record_problem(self, target: _Unfinished, problem: Problem) -> tuple[str, Problem]:
-        """Record a problem. A transient failure of a read keeps the health, or the wave would need another interval."""
+        """Record a problem on the target, and return it with its part.
+
+        After a transient failure of a mere read, the target keeps its health. Otherwise its wave would have to wait again.
+        """
         if not isinstance(problem, Unavailable) or restart_of(target.applied).stage is Stage.DUE:
             self._put(target, unfinished(target.applied, str(problem), waits=target.waits))
         return target.applied.part, problem

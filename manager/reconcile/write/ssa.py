@@ -2,6 +2,8 @@
 
 `prepare` builds the request, and reads the live object only if the request depends on it. `send` sends it.
 A JSON patch changes the resourceVersion, so a function that may patch returns the decision for the patched object.
+Three functions read the target. `read` gets the whole object as the ServiceAccount, and `try_read` does so where a denial can be
+tolerated. `read_unchanged_metadata` gets only the metadata, for which the controller's own permissions are tried first.
 """
 
 from collections.abc import Awaitable, Container, Iterable
@@ -42,7 +44,8 @@ async def repair_ownership(cluster: Cluster, owner: Owner, decision: Decision) -
     if decision.lost_entry_of and not entries_of(found):
         found = await _track_fields(cluster, owner, decision, live)
 
-    # The annotations of this parent end with its UID. They stay, unless the parent is temporary.
+    # Remove the annotations that a user may have forged. Those of this parent, whose keys end with its UID, stay unless the
+    # parent is temporary.
     untrusted = (key for key in forgeable_annotations(found["metadata"]) if owner.temporary or not key.endswith(owner.parent))
     operations = [{"op": "remove", "path": pointer(("metadata", "annotations", key))} for key in untrusted]
     if decision.lost_entry_of:
@@ -232,7 +235,8 @@ async def dry_run(cluster: Cluster, owner: Owner, decision: Decision) -> None:
 async def send_apply(cluster: Cluster, owner: Owner, request: PreparedApply, *, dry_run: bool = False) -> Applied:
     """Apply without force first. After a conflict, apply again with force if all conflicting fields may be taken.
 
-    These are merged lists, the fields of previous writers, and those on which another parent agrees. The body is then pinned.
+    The parent may take merged lists, the fields of previous writers, and the fields on which another parent agrees.
+    In these cases the body is pinned, so that the forced apply fails if the object has changed.
     If a parent with precedence manages the object too, `policy.force` also takes effect only after this check.
     """
     decision = request.decision

@@ -74,7 +74,7 @@ class ApplyHooks:
     write: Save  # saves the records and the status
     again: Callable[[frozenset[Key]], Awaitable[Plan]]  # plans the targets that changed concurrently
     until: datetime | None = None  # nothing is applied from this time on
-    whole: bool = False  # after a failure, skip the later groups of targets
+    whole: bool = False  # after a failure, skip the kinds that are applied later
     turns: Turns = field(default_factory=Turns)
     stopped: Stopped = never
     is_partial: bool = False  # the plan has only a few units, so the status need not show that they are in progress
@@ -88,7 +88,10 @@ async def plan_targets(
     intent: Intent | None = None,
     fresh: frozenset[Key] = frozenset(),
 ) -> Proposal:
-    """Plan the whole parent at once, and read the `fresh` targets. With `stale`, read only these again and plan only them."""
+    """Plan the whole parent at once, without batches. Permits and Template instances of v2 call this.
+
+    The `fresh` targets are read from the API server. With `stale`, only these targets are read again and planned.
+    """
     parent = state.parent
     request = PlanRequest(ctx.clock.now(), fresh=stale or fresh, only=stale)
     return await plan_units(ctx.scheduler.plan_context(parent), parent, intent or parent.intent(), state.records, request, {})
@@ -335,9 +338,10 @@ def _read_failure(decision: Decision) -> Problem | None:
 
 
 def _tombstone(ctx: ReconcileContext, state: ParentState, former: Record | None, result: Result) -> Record | None:
-    """The record to keep for an absent target. Its unit is requeued for the time when the record can be dropped.
+    """Return the record to keep for an absent target, or None if the record can be dropped.
 
-    A write that got no response, or a write of the previous replica, may still arrive.
+    A write that got no response, or a write of the previous replica, may still arrive and create the target. The record stays for
+    that long, and its unit is requeued for the end of that time.
     """
     if former is None or not former.resource:
         return None

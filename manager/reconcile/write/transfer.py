@@ -53,7 +53,7 @@ async def inherit(cluster: Cluster, owner: Owner, decision: Decision) -> Decisio
 
 
 async def planned_dry_run(cluster: Cluster, owner: Owner, decision: Decision) -> None:
-    """Raise the problem that a write would have, after its transfer if it has one."""
+    """Try the write of a decision in dry runs, including its transfer if it has one. Raises the problem that it would have."""
     if not may_inherit(decision, owner):
         await dry_run(cluster, owner, decision)
         return
@@ -105,7 +105,8 @@ class PlannedTransfer:
         if result == merged:
             return result
 
-        # 3. Let the server check the result. It is only simulated, so not every rejection counts.
+        # 3. Let the server check the result. The result is only simulated, so a rejection counts only if it repeats the
+        # unexplained one from step 1, or if it is about an immutable or a missing required field.
         try:
             return await self._check_result(result)
         except Rejected as problem:
@@ -129,11 +130,17 @@ class PlannedTransfer:
         )
 
     async def _old_fields_explain(self, problem: Rejected) -> bool:
-        """Whether the old fields alone cause a rejection, such as a second handler in a probe.
+        """Find out whether the previous writer's fields alone cause a rejection, such as a second handler in a probe.
 
-        Raises the rejection if the manifest causes it. Returns False if a dry run of a create cannot tell.
+        A dry run creates an object from the manifest alone, which has none of those fields. There are three outcomes:
+
+        - True: the server does not reject the same fields in that create, so the old fields are the cause.
+        - False: the create is refused for another reason, so the cause is unknown.
+        - The rejection is raised: the manifest causes it, it is about an immutable field, or no create can test it.
         """
         desired = self.decision.item.desired
+        # Unless the parent counts as the object's creator (`created`), its manifest may be only a part of an object, which a
+        # create cannot test.
         if problem.immutable or desired is None or not self.decision.created:
             raise problem
         owner = self.owner
