@@ -145,11 +145,16 @@ class Stale(Problem):
 
 
 class Conflict(Stale):
-    """A server-side apply conflict. `fields` maps each conflicting field path to the field manager that owns it."""
+    """A server-side apply conflict. `fields` maps each conflicting field path to its field managers, joined by commas."""
 
     def __init__(self, message: str, fields: Mapping[str, str]) -> None:
         super().__init__(message, reason=Reason.FIELD_TAKEN)
         self.fields = dict(fields)
+
+    @property
+    def managers(self) -> set[str]:
+        """The field managers that own a conflicting field."""
+        return {manager for joined in self.fields.values() for manager in joined.split(", ")}
 
 
 class AlreadyExists(Stale):

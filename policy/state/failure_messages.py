@@ -36,12 +36,12 @@ def _conflict_message(problem: Conflict, item: Item, desired: Desired, owner: Ow
     if blocking := _blocking_deleted_parents(problem, item, owner):
         return prefixed(f"{held}: ", left_behind_message(blocking, field_taken_remedy(desired, (), permit=False)))
     local = [hold.manager for hold in item.lower]
-    return advised(held, field_taken_remedy(desired, problem.fields.values(), permit=owner.temporary, local=local))
+    return advised(held, field_taken_remedy(desired, problem.managers, permit=owner.temporary, local=local))
 
 
 def _blocking_deleted_parents(problem: Conflict, item: Item, owner: Owner) -> set[str]:
     """The UIDs of the deleted parents whose field managers own a conflicting field."""
     if item.live is None or owner.temporary:
         return set()
-    managers = problem.fields.values()
+    managers = problem.managers
     return {uid for uid in deleted_parents(item, item.live, owner) if any(manager.endswith(f"/{uid}") for manager in managers)}

@@ -267,6 +267,12 @@ def test_a_conflict_names_field_and_manager_and_waits() -> None:
     assert (after.reason, after.seen) == (Reason.FIELD_TAKEN, conflict_basis(WANT, MINE))
 
 
+@pytest.mark.parametrize("managers", ["kubectl, copyhold.dev/tenantresource/u", "copyhold.dev/tenantresource/u, kubectl"])
+def test_force_is_not_advised_if_a_parent_is_among_the_owners_of_a_field(managers):
+    after = settled(item(WANT, MINE, record(WANT, payload="old")), Conflict("conflict", {".data.a": managers}))
+    assert after.message.endswith("set the same value in both parents, or remove the field from one")
+
+
 @pytest.mark.parametrize(
     "of",
     [
