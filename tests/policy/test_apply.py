@@ -55,3 +55,11 @@ def test_helm_manages_only_a_namespace_of_a_release(annotations, tool):
 def test_only_the_status_of_the_current_generation_counts(generation, status, reason, state):
     ready = {"type": "Ready", "status": status, "reason": reason, "observedGeneration": generation}
     assert outcome_of(Parent(KIND, {"metadata": {"generation": 2}, "status": {"conditions": [ready]}})).state is state
+
+
+@pytest.mark.parametrize(("reason", "state"), [("PruneBlocked", State.NEEDS_USER), ("Failed", State.FAILED)])
+def test_a_waiting_confirmation_does_not_hide_a_failure(reason, state):
+    ready = {"type": "Ready", "status": "False", "reason": reason, "message": "cause", "observedGeneration": 2}
+    blocked = {"type": "PruneBlocked", "status": "True", "message": "confirm it"}
+    outcome = outcome_of(Parent(KIND, {"metadata": {"generation": 2}, "status": {"conditions": [ready, blocked]}}))
+    assert (outcome.state, outcome.message) == (state, "cause; confirm it")

@@ -53,10 +53,13 @@ def outcome_of(parent: Parent) -> Outcome:
     reason, message = ready.get("reason"), ready.get("message", "")
     true_conditions = (condition for condition in parent.status["conditions"] if condition["status"] == "True")
     messages = {condition["type"]: condition.get("message", "") for condition in true_conditions}
-    if blocked := messages.get(Reason.PRUNE_BLOCKED):
-        return Outcome(State.NEEDS_USER, message if blocked in message else f"{message}; {blocked}", needs_confirmation=True)
-
     progress = Progress.of(parent.status)
+    # A rollout that still progresses has tolerated its failures so far.
+    is_tolerated = has_rollout and progress.phase is Phase.PROGRESSING and reason in (Reason.FAILED, Reason.UNHEALTHY)
+    if blocked := messages.get(Reason.PRUNE_BLOCKED):
+        state = State.FAILED if reason == Reason.FAILED and not is_tolerated else State.NEEDS_USER
+        return Outcome(state, message if blocked in message else f"{message}; {blocked}", needs_confirmation=True)
+
     if ready["status"] == "True":
         has_newer_sources = has_rollout and progress.backlog.superseded
         if parent.deleting or has_newer_sources:
@@ -67,8 +70,6 @@ def outcome_of(parent: Parent) -> Outcome:
         return Outcome(State.NEEDS_USER, message)
     if reason == Reason.DEPENDENCY_NOT_READY:
         return Outcome(State.DEPENDENT, message)
-    # A rollout that still progresses has tolerated its failures so far.
-    is_tolerated = has_rollout and progress.phase is Phase.PROGRESSING and reason in (Reason.FAILED, Reason.UNHEALTHY)
     if ready["status"] == "Unknown" or is_tolerated or reason in (Reason.UNAVAILABLE, Reason.DELETING, Reason.PROGRESSING):
         return Outcome(State.WORKING, message)
     return Outcome(State.FAILED, message, needs_tenant=reason == Reason.NO_TENANT)
