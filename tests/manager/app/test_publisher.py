@@ -212,7 +212,7 @@ async def test_a_command_sends_no_refused_request_while_the_controller_runs(
 
 async def test_chart_values_replace_the_published_settings(publisher: Publisher, user: Viewer) -> None:
     await publisher.attempt()
-    sources = PlanSources(values=ValuesFile("values.yaml", ChartValues(max_template_steps=5)))
+    sources = PlanSources(values=ValuesFile("values.yaml", ChartValues(maxTemplateSteps=5)))
     settings = (await sources.with_settings_of(user.cluster)).settings
     assert (settings.max_template_steps, settings.max_tenant_targets) == (5, MAX_TENANT_TARGETS)
     assert settings.default_account == Identity(HOME, "distributor")
