@@ -26,7 +26,7 @@ def test_only_the_chart_of_an_affected_instance_is_pulled(stage, server, tmp_pat
     accounts = Accounts(families={Family.V1: Identity(stage.home, "default")})
     settings = ControllerSettings(families=EVERY, accounts=accounts)
     monkeypatch.setattr(PlanSources, "settings", property(lambda _self: settings))
-    monkeypatch.setattr(UserView, "_acting", lambda _self, _actor: None)  # the ServiceAccount has no roles
+    monkeypatch.setattr(UserView, "_actor_or_user", lambda _self, _actor: None)  # the ServiceAccount has no roles
     repository = {"name": "hello", "version": "1.0.0", "repoUrl": "oci://charts.example/team"}
     login = {"name": "login", "namespace": stage.home, "key": "password"}
     source = {"chart": {"repository": repository | {"username": login, "password": login}}, "releaseName": "web"}
