@@ -186,7 +186,7 @@ def test_a_change_of_one_namespace_starts_no_rollout(stage):
 def test_one_confirmation_covers_the_removals_of_all_waves(stage):
     fleet, manager = running(stage, 3, version("1", *(config_map(f"old{at}", {"v": "1"}) for at in range(4))), batchSize=1)
     fleet.change(version("1"), interval="2h")
-    digest = shows(stage, fleet.parent, "Failed", "12 of 15")["conditions"][-1]["message"].rpartition("=")[2]
+    digest = shows(stage, fleet.parent, "PruneBlocked", "12 of 15")["conditions"][-1]["message"].rpartition("=")[2]
     assert fleet.values("old0") == "1 1 1"
     fleet.annotate(digest, CONFIRM_PRUNE)
     for wave, values in ((1, "- 1 1"), (2, "- - 1")):

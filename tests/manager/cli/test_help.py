@@ -65,9 +65,9 @@ def test_the_controller_does_not_load_rich() -> None:
     """That saves memory."""
     code = """
 import sys
-from copyhold.manager.cli import run
+from copyhold.manager.cli.run import command
 from copyhold.manager.cli.commands import main
-run.in_loop = lambda work: work.close() or 0
+command.in_loop = lambda work: work.close() or 0
 try:
     main(["run", "--single-replica"])
 finally:
