@@ -48,7 +48,7 @@ async def reconcile_blocked(run: Run, problem: Problem) -> Result:
     access = blocked_access(forecast, DepartedTargets(departed, plan_ctx.tenancy), in_scope)
     ended = await end_withdrawn_access(ctx, state, access, save, run.interruption.is_due)
     if ended.was_stopped:
-        return await run.end_interrupted()
+        return await run.end_interrupted(problem)
     state.revocations = ended.remaining
 
     # 3. Report. The next wave of a rollout depends on the access that remains.

@@ -55,8 +55,11 @@ class Run:
         if self.request:
             self.state.request.completed = self.request
 
-    async def end_interrupted(self) -> Result:
-        """End because the parent has changed, and requeue it. The status records that no spec is applied completely."""
+    async def end_interrupted(self, parent_problem: Problem | None = None) -> Result:
+        """End because the parent has changed, and requeue it.
+
+        The status records that no spec is applied completely, unless a `parent_problem` has kept this one from being applied.
+        """
         state = self.state
         state.note_interrupted()
         state.put_all(interrupted_removals(state.parent, state.records))
@@ -64,6 +67,6 @@ class Run:
         cached = self.ctx.scheduler.latest(state.parent)
         last_response = state.inventory.after(state.parent)
         if not is_deleted(cached) and not is_deleted(last_response):
-            await self.save(working=True)
+            await self.save(parent_problem=parent_problem, working=True)
         state.use_saved_parent()
         return Result({WHOLE: 0.0})
