@@ -112,6 +112,11 @@ class Parent:
         return isinstance(spec, dict) and spec.get("cordoned") is True
 
     @property
+    def is_paused(self) -> bool:
+        """Whether a cordon stops all writes. It does not stop the deletion of the parent."""
+        return self.cordoned and not self.deleting
+
+    @property
     def template(self) -> Ref | None:
         """The Template that it refers to, even if the rest of the spec is invalid."""
         return self.kind.template(self.object) if self.kind.template is not None else None

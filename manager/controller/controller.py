@@ -43,7 +43,7 @@ from copyhold.manager.reconcile.read.plan_context import InstanceSource
 from copyhold.manager.reconcile.report.aborted import report_aborted
 from copyhold.manager.reconcile.state.inventory import Inventory
 from copyhold.manager.reconcile.state.packed import unpacked
-from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState, pruned_of, ready_of
+from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState, pruned_of, reported_ready
 from copyhold.manager.reconcile.state.recover import recover
 from copyhold.manager.reconcile.write.backoff import retry_delay
 from copyhold.manager.reconcile.write.finalizer import patch_finalizer
@@ -400,7 +400,7 @@ class Controller:
         if may_be_lost and await reconciler.inventory_lost(parent):
             records.update(await recover(self.cluster, parent))
 
-        return ParentState(parent, inventory, records, pruned_of(parent), ready_of(parent), orphans=orphans_of(parent))
+        return ParentState(parent, inventory, records, pruned_of(parent), reported_ready(parent), orphans=orphans_of(parent))
 
     async def _watch_targets(self, state: ParentState) -> None:
         """Wait for the watches on the recorded targets, once for each state."""

@@ -30,8 +30,7 @@ SLOW = 20.0
 async def revoke_early(ctx: ReconcileContext, state: ParentState) -> Result:
     """End the withdrawn access of a parent whose reconcile is queued or slow. That reconcile saves the records."""
     parent = state.parent
-    is_paused = parent.cordoned and not parent.deleting  # a cordon does not stop a deletion
-    if parent.kind.finalizer not in parent.finalizers or is_paused:
+    if parent.kind.finalizer not in parent.finalizers or parent.is_paused:
         return Result()
 
     stopped = never if parent.deleting else Interruption(ctx.scheduler, state).is_due

@@ -8,7 +8,6 @@ from collections.abc import Iterable
 from dataclasses import replace
 from datetime import timedelta
 from functools import partial
-from typing import Protocol
 
 from copyhold.apis.intent import Deletion
 from copyhold.apis.kind import Parent
@@ -18,11 +17,12 @@ from copyhold.apis.record import Record
 from copyhold.manager.common.logs import logger
 from copyhold.manager.kube.resources import SERVICE_ACCOUNTS
 from copyhold.manager.reconcile.context import ReconcileContext, Result
-from copyhold.manager.reconcile.hooks import Hooks, Prune
+from copyhold.manager.reconcile.hooks import Prune
 from copyhold.manager.reconcile.plan.without_rendering import propose_nothing
 from copyhold.manager.reconcile.prune.step import record_choices
 from copyhold.manager.reconcile.prune.waits import poll_removals
 from copyhold.manager.reconcile.read.plan_context import PlanRequest
+from copyhold.manager.reconcile.run import Run
 from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
 from copyhold.manager.reconcile.write.finalizer import finish
 from copyhold.manager.reconcile.write.step import unsaved
@@ -45,22 +45,17 @@ _DENIED = frozenset({Reason.FORBIDDEN, Reason.ACCOUNT_MISSING, Reason.UNRESOLVED
 """Failures that a missing ServiceAccount can cause."""
 
 
-class SaveStatus(Protocol):
-    """Saves the records together with a status."""
-
-    async def __call__(self, *, parent_problem: Problem | None = None, working: bool = False) -> None:
-        """`parent_problem` is a problem that blocks the whole parent, and `working` reports work in progress."""
-
-
-async def finalize(ctx: ReconcileContext, state: ParentState, hooks: Hooks, save: SaveStatus) -> Result:
+async def finalize(run: Run) -> Result:
     """Prune the targets of a deleted parent. The finalizer is removed after the last one."""
+    ctx = run.ctx
+    state = run.state
     is_library_owner = not state.parent.traits.in_controller
     outlives_finalizer = is_library_owner and state.records  # the operator's own finalizer may keep such an owner alive
     if state.parent.kind.finalizer not in state.parent.finalizers and not outlives_finalizer:
         return Result(finished=True)
 
     # 1. Prune, and then wait for the targets that remain, or give them up.
-    result = await hooks.finalize(ctx, state, partial(save, working=True))
+    result = await run.hooks.finalize(ctx, state, partial(run.save, working=True))
     result.merge(await give_up_without_account(ctx, state))
     result.merge(poll_removals(ctx, state))
     result.merge(give_up_on_finalizers(ctx, state))
@@ -69,10 +64,10 @@ async def finalize(ctx: ReconcileContext, state: ParentState, hooks: Hooks, save
 
     # 2. Report why the parent stays, or remove its finalizer.
     if problem := cordon(state.parent, state.parent.namespace, ctx.scheduler.plan_context(state.parent).tenancy):
-        await save(parent_problem=problem)  # its namespace is cordoned
+        await run.save(parent_problem=problem)  # its namespace is cordoned
         return result
     if state.records or is_library_owner:
-        await save()
+        await run.save()
     if state.records:
         return result
     return await finish(ctx, state)

@@ -78,13 +78,13 @@ async def _reconcile(run: Run, triggered: Units) -> Result:
     if is_full:
         await record_choices(ctx, state)
 
-    # 3. A deleted or cordoned parent applies nothing. A cordon does not stop the deletion.
-    if parent.cordoned and not parent.deleting:
+    # 3. A deleted or cordoned parent applies nothing.
+    if parent.is_paused:
         return await reconcile_cordoned(run)
     state.drift = None
     if parent.deleting:
         run.answer_request()
-        return await finalize(ctx, state, run.hooks, run.save)
+        return await finalize(run)
 
     # 4. Check what would fail for every unit, so that it is reported once.
     intent = await check_preconditions(run, is_full=is_full)

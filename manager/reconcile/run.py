@@ -1,12 +1,14 @@
 """The values that last for one reconcile, and the saving of its status. `ParentState` has what outlives a reconcile."""
 
+from dataclasses import replace
+
 from copyhold.apis.meta import Key
 from copyhold.apis.problems import Problem
 from copyhold.apis.values import value_class
 from copyhold.manager.reconcile.context import ReconcileContext, Result
 from copyhold.manager.reconcile.hooks import Hooks
 from copyhold.manager.reconcile.interruption import Interruption
-from copyhold.manager.reconcile.report.step import save_status
+from copyhold.manager.reconcile.report.step import save_status, status_facts
 from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState
 from copyhold.policy.agenda.interruption import is_deleted
 from copyhold.policy.prune.budget import interrupted_removals
@@ -35,15 +37,9 @@ class Run:
         `parent_problem` blocks the whole parent, and `outside` has the targets that are pruned in spite of it.
         `working` means that the reconcile is not complete.
         """
-        await save_status(
-            self.ctx,
-            self.state,
-            self.hooks.report,
-            parent_problem=parent_problem,
-            cordoned=cordoned,
-            working=working,
-            outside=outside,
-        )
+        facts = status_facts(self.ctx, self.state)
+        facts = replace(facts, parent_problem=parent_problem, cordoned=cordoned, working=working, outside=outside)
+        await save_status(self.ctx, self.state, facts, self.hooks.report)
 
     async def save_progress(self) -> None:
         """Save during the steps. The response can show a newer spec before the watch does."""

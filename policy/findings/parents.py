@@ -72,7 +72,7 @@ def parent_findings(parent: Parent, now: datetime) -> Iterator[Finding]:
     observed = ready.get("observedGeneration") or parent.status.get("observedGeneration")
     if not ready or observed != parent.generation:
         yield unobserved(parent, _edited_at(parent), now)
-    elif parent.cordoned and not parent.deleting:
+    elif parent.is_paused:
         yield _cordon(parent, targets)
     else:
         yield from rollout_findings(parent, targets, now)

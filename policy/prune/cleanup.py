@@ -14,8 +14,9 @@ from copyhold.apis.meta import Key, Manifest, Ref
 from copyhold.policy.kube.arguments import key_arguments
 from copyhold.policy.kube.cluster_objects import belongs_to_cluster
 from copyhold.policy.kube.contents import has_values, is_stateless
+from copyhold.policy.kube.velero import RESTORE_LABEL
 from copyhold.policy.plan.ownership.takeovers import has_older_values
-from copyhold.policy.plan.postponing.restore import VELERO_LABEL, was_restored
+from copyhold.policy.plan.postponing.restore import was_restored
 from copyhold.policy.prune.containers import is_container
 from copyhold.policy.ssa.ownership import Live, observe
 from copyhold.policy.ssa.permit_marks import permit_marks
@@ -84,7 +85,7 @@ def cleanup_of(manifest: Manifest, dead: Collection[str], living: Collection[str
     # A restore may still bring back a parent of the object. Only the parent that the user has named is known not to return.
     marks = {hold.parent: hold.mark for hold in live.holdings}
     origins = [origin for origin in live.origins if origin.names(key, origin.title, origin.user)]
-    is_from_velero = VELERO_LABEL in (manifest["metadata"].get("labels") or {})  # it may have been restored to another namespace
+    is_from_velero = RESTORE_LABEL in (manifest["metadata"].get("labels") or {})  # it may have been restored to another namespace
     copied = {origin.parent for origin in live.origins if origin not in origins and not is_from_velero}
     may_return = dead
     if not was_restored(manifest):  # then a parent without a holding shows a restore, unless its origin is only a copy

@@ -11,8 +11,9 @@ from copyhold.apis.instance_keys import INSTANCE_REF
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import ORIGIN_PREFIX, PARENT_PREFIX, Manifest
 from copyhold.apis.record import Record
+from copyhold.policy.kube.velero import RESTORE_LABEL
 from copyhold.policy.plan.decision import Item
-from copyhold.policy.plan.postponing.restore import VELERO_LABEL, age, is_restored, was_restored
+from copyhold.policy.plan.postponing.restore import age, is_restored, was_restored
 from copyhold.policy.ssa.origin import Origin
 from copyhold.policy.ssa.ownership import Live, observe
 
@@ -46,9 +47,9 @@ def earlier_instance(
 
     def is_from_backup(uid: str) -> bool:
         # With its owner reference, it is the object of a deleted instance and waits for the garbage collector.
-        return uid not in proven or was_restored(found) or (VELERO_LABEL in labels and live.controller != uid)
+        return uid not in proven or was_restored(found) or (RESTORE_LABEL in labels and live.controller != uid)
 
-    overwritten = VELERO_LABEL in labels and bool(marks) and parent.uid not in marks
+    overwritten = RESTORE_LABEL in labels and bool(marks) and parent.uid not in marks
     if _was_applied(record, live) and not overwritten:
         return None
     if parent.uid in marks:
@@ -64,7 +65,7 @@ def earlier_instance(
             return Origin(uid, "", mark == "created")
 
     # Copyhold has never labelled the objects of an instance that was already frozen under Stakater's Template Operator.
-    together = not marks and VELERO_LABEL in labels and VELERO_LABEL in parent.labels
+    together = not marks and RESTORE_LABEL in labels and RESTORE_LABEL in parent.labels
     if not together:
         return None
     same_namespaces = parent.kind.namespaced or age(parent.object, now) < RESTORE_TIME

@@ -135,7 +135,7 @@ def _lines(parent: Parent, confirmation: Confirmation) -> Iterator[tuple[str, st
 
 async def _finish(cluster: ApiCluster, parent: Parent, digest: str, seconds: float) -> int:
     """Wait until no condition asks for the digest. An earlier second confirmation would overwrite this one."""
-    if parent.cordoned and not parent.deleting:
+    if parent.is_paused:
         say(f"copyhold: {parent} is cordoned: the targets are removed when you set spec.cordoned to false")
         return 0
     await check_can_start(cluster)

@@ -194,7 +194,7 @@ class _Explainer:
                 continue
             if parent.uid in held or record is not None:
                 claim = await self._claim(parent, held.get(parent.uid), record)
-                is_outdated = record is not None and parent.cordoned and not parent.deleting
+                is_outdated = record is not None and parent.is_paused
                 found.append(replace(claim, notes=(cordon_note(parent), *claim.notes)) if is_outdated else claim)
         if live is not None:
             found += [

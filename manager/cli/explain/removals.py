@@ -85,7 +85,7 @@ async def _predict(probe: Probe, cause: Cause) -> PlannedTarget:
         proposal = with_delete_budget(proposal, parent, prediction.records, request, lambda record: deselects or has_left(record))
     targets, _ = await prediction.targets(proposal, look)
     (target,) = (each for each in await prediction.with_waits(proposal, targets, look) if each.decision.key == key)
-    return while_cordoned(target) if parent.cordoned and not parent.deleting else target
+    return while_cordoned(target) if parent.is_paused else target
 
 
 def removal_notes(probe: Probe) -> Iterator[str]:

@@ -20,13 +20,13 @@ from copyhold.manager.cli.import_capsule.replications import checked_conversion,
 from copyhold.manager.controller.cache import is_ready
 from copyhold.manager.controller.handlers import resource_of
 from copyhold.manager.kube.client import ApiCluster
-from copyhold.manager.reconcile.state.parent_state import ready_of
 from copyhold.manager.render.pool import Renderer
 from copyhold.policy.capsule.hand_over import BEFORE, UPGRADE, entanglements, prepared, prunes, status_account
 from copyhold.policy.capsule.model import NATIVE_KINDS
 from copyhold.policy.capsule.rbac import account_of
 from copyhold.policy.capsule.replications import is_replicated, listed_targets, manager_prefix
 from copyhold.policy.delays import exponential
+from copyhold.policy.kube.conditions import ready_of
 
 MOST_OBSTACLES = 20
 """The maximum number of reasons that a refusal lists."""
@@ -197,9 +197,8 @@ class HandOver:
             parent = await read(self.cluster, move.successor)
             if parent is None or parent.deleting:
                 raise Blocked(Reason.REFUSED, f"Copyhold's {move.successor} was deleted, so Capsule's is kept: {_AGAIN}")
-            state = (
-                f"({ready_of(parent)[1] or 'no status'}): if that lasts, check that the controller runs with --tenants capsule"
-            )
+            message = ready_of(parent.status).get("message") or "no status"
+            state = f"({message}): if that lasts, check that the controller runs with --tenants capsule"
             if not is_ready(parent):
                 return f"Copyhold's parent is not Ready {state}"
             while waiting:

@@ -23,7 +23,7 @@ async def reconcile_parent(name: str, options: Options) -> int:
         check_takes_request(parent)
 
         (outcome,) = await reconcile(session, [parent], options.timeout, show_outcome)
-        if parent.cordoned and not parent.deleting and outcome.state not in (State.UNOBSERVED, State.DELETED):
+        if parent.is_paused and outcome.state not in (State.UNOBSERVED, State.DELETED):
             outcome = cordoned_outcome(await session.read(parent) or parent)
         goal = State.DELETED if parent.deleting else State.READY
         show_outcome(parent, outcome)

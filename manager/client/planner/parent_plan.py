@@ -65,8 +65,7 @@ class ParentPlan:
             return PlanReport(
                 parent, PlanState.PLANNED, notes=(f"the controller ignores it: {parent.kind.group} is not enabled",)
             )
-        is_cordoned = parent.cordoned and not parent.deleting
-        if is_cordoned and planner.only_renders:
+        if parent.is_paused and planner.only_renders:
             return PlanReport(parent, PlanState.CORDONED, notes=(CORDONED,))
         try:
             records = await foresight.inventories.of(parent)
@@ -80,7 +79,7 @@ class ParentPlan:
         except Problem as problem:
             report = self._blocked(problem)
         report = replace(report, data=frozenset(key for key, record in records.items() if has_data(record) and not record.gone))
-        return with_deleted_targets(_cordoned(report) if is_cordoned else report, records, planner.reader)
+        return with_deleted_targets(_cordoned(report) if parent.is_paused else report, records, planner.reader)
 
     def _blocked(self, problem: Problem) -> PlanReport:
         return PlanReport(self._parent, PlanState.HELD, problem=problem, notes=tuple(self._notes))

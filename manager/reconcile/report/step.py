@@ -4,8 +4,8 @@ from collections.abc import Callable, Iterator
 from contextlib import suppress
 from itertools import chain
 
-from copyhold.apis.meta import Key, Manifest
-from copyhold.apis.problems import Invalid, Problem
+from copyhold.apis.meta import Manifest
+from copyhold.apis.problems import Invalid
 from copyhold.apis.reasons import Reason
 from copyhold.manager.reconcile.context import ReconcileContext
 from copyhold.manager.reconcile.read.plan_context import PlanContext
@@ -27,33 +27,20 @@ from copyhold.policy.report.watches import PolledSource, describe_sources, descr
 from copyhold.policy.wording.lists import some
 
 
-async def save_status(
-    ctx: ReconcileContext,
-    state: ParentState,
-    build: Callable[[StatusInput], Manifest],
-    *,
-    parent_problem: Problem | None = None,
-    cordoned: bool = False,
-    working: bool = False,
-    outside: frozenset[Key] = frozenset(),
-) -> None:
-    """Save the records together with the status from `build`. The keywords are those of `StatusInput`."""
+def status_facts(ctx: ReconcileContext, state: ParentState) -> StatusInput:
+    """The facts for the status of a parent whose reconcile is complete."""
     last = state.last_plan
-    facts = StatusInput(
+    return StatusInput(
         parent=state.parent,
         records=state.records,
         now=format_time(ctx.clock.now()),
-        parent_problem=parent_problem,
-        cordoned=cordoned,
         drift=state.drift,
-        working=working,
         problems=tuple(last.all_problems()),
         identity=last.identity,
         tenants=last.tenants,
         pruned=state.pruned,
         warnings=_warnings(ctx, state),
         leaving=state.leaving,
-        outside=outside,
         hints=(
             *last.hints.unexpected,
             *last.hints.unmatched,
@@ -71,9 +58,14 @@ async def save_status(
         rollout_hints=state.rollout.survey.fleet.hints if state.rollout else (),
     )
 
+
+async def save_status(
+    ctx: ReconcileContext, state: ParentState, facts: StatusInput, build: Callable[[StatusInput], Manifest]
+) -> None:
+    """Save the records together with the status from `build`."""
     status = build(facts)
     status |= failures_field(facts, status)
-    if not working:  # a target that is still being applied has not failed
+    if not facts.working:  # a target that is still being applied has not failed
         state.note_tolerated(status)
     await state.save(status, keep_generation=True)
 

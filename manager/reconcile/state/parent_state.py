@@ -19,6 +19,7 @@ from copyhold.manager.reconcile.state.last_plan import AllExcept, LastPlan, read
 from copyhold.manager.reconcile.state.packed import packed
 from copyhold.manager.reconcile.state.retries import Retries
 from copyhold.policy.health.rules import Health
+from copyhold.policy.kube.conditions import ready_of
 from copyhold.policy.plan.order import Plan
 from copyhold.policy.plan.ownership.unchanged_orphans import MAX_ORPHANS
 from copyhold.policy.plan.partial_failures import Tolerated, tolerated_failures
@@ -278,9 +279,7 @@ def pruned_of(parent: Parent) -> tuple[Pruned, ...]:
     return tuple(Pruned(float(entry["at"]), int(entry["count"]), int(entry.get("data", 0))) for entry in entries)
 
 
-def ready_of(parent: Parent) -> tuple[str, str]:
+def reported_ready(parent: Parent) -> tuple[str, str]:
     """Status and message of the stored Ready condition, so that a restart does not repeat its Event."""
-    for condition in parent.status.get("conditions") or ():
-        if condition["type"] == "Ready":
-            return condition["status"], condition["message"]
-    return "", ""
+    ready = ready_of(parent.status)
+    return ready.get("status", ""), ready.get("message", "")

@@ -30,8 +30,6 @@ one kind after the other. A tenant can make a namespace look restored, so a quot
 
 DATA_KINDS = frozenset({("", "Secret"), ("", "ConfigMap"), ("", "PersistentVolumeClaim")})
 
-VELERO_LABEL = RESTORE_LABEL
-
 
 def origin_title(parent: Parent) -> str:
     """The parent's name in the origin annotation. Template instances write no origin."""
@@ -64,7 +62,7 @@ def await_restore(
 def is_restored(parent: Parent) -> bool:
     """Whether Velero has labelled the parent, or it was created with Copyhold's finalizer already on it."""
     metadata = parent.object["metadata"]
-    if VELERO_LABEL in (metadata.get("labels") or {}):
+    if RESTORE_LABEL in (metadata.get("labels") or {}):
         return True
     if parent.kind.finalizer not in parent.finalizers:
         return False
@@ -127,7 +125,7 @@ def _namespace_wait(key: Key, namespace: Manifest, parent: Parent, now: datetime
 
     Velero restores custom resources after `DATA_KINDS`. A parent that it has restored since then shows that they are done.
     """
-    data_is_restored = VELERO_LABEL in parent.labels and age(parent.object, now) <= age(namespace, now)
+    data_is_restored = RESTORE_LABEL in parent.labels and age(parent.object, now) <= age(namespace, now)
     return DATA_WAIT if (key.group, key.kind) in DATA_KINDS and not data_is_restored else CONDITIONAL_WAIT
 
 

@@ -10,13 +10,13 @@ from copyhold.apis.kind import Parent
 from copyhold.apis.meta import CONFIRM_PRUNE, FINALIZER
 from copyhold.apis.reasons import Reason
 from copyhold.manager.reconcile.finalize import (
-    finalize,
     give_up_on_finalizers,
     give_up_without_account,
     prune_without_finalizer,
 )
 from copyhold.manager.reconcile.hooks import NATIVE
 from copyhold.manager.reconcile.prune.all_targets import prune_all
+from copyhold.manager.reconcile.reconciler import reconcile
 from copyhold.manager.reconcile.state.parent_state import WHOLE
 from copyhold.policy.prune.confirmations import waiting_digest
 from copyhold.policy.tenancy import TenantSource
@@ -37,11 +37,12 @@ async def final_statuses(scene, state):
     """Finalize, and return the blocking reason and the number of records of each status that is not an interim one."""
     saved = []
 
-    async def save(*, parent_problem=None, working=False):
-        if not working:
-            saved.append((parent_problem and parent_problem.reason, len(state.records)))
+    def noting(facts):
+        if not facts.working:
+            saved.append((facts.parent_problem and facts.parent_problem.reason, len(facts.records)))
+        return NATIVE.report(facts)
 
-    await finalize(scene.ctx, state, NATIVE, save)
+    await reconcile(scene.ctx, state, hooks=replace(NATIVE, report=noting))
     return saved
 
 
@@ -65,7 +66,7 @@ async def test_a_parent_in_a_cordoned_namespace_keeps_its_finalizer_and_reports_
     scene.configure(tenancy=replace(scene.plan_ctx.tenancy, source=TenantSource.CAPSULE, namespaces={DEV: cordoned}))
     state = await scene.state(parent(kind="TenantResource", namespace=DEV, **DELETING))
     assert await final_statuses(scene, state) == [(Reason.NAMESPACE_CORDONED, 0)]
-    assert scene.cluster.log == []
+    assert scene.cluster.log == ["patch tenantresources baseline/status"]
 
 
 async def test_a_confirmation_from_before_the_deletion_is_used_at_once(scene):

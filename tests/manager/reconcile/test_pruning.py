@@ -13,8 +13,7 @@ from copyhold.apis.reasons import Reason
 from copyhold.apis.record import SHARED
 from copyhold.manager.library.expiry import note_ends, prune_ended
 from copyhold.manager.library.scheduler import SingleCall
-from copyhold.manager.reconcile.finalize import finalize, give_up_without_account, prune_without_finalizer
-from copyhold.manager.reconcile.hooks import NATIVE
+from copyhold.manager.reconcile.finalize import give_up_without_account, prune_without_finalizer
 from copyhold.manager.reconcile.plan.orphan_groups import match_orphans
 from copyhold.manager.reconcile.plan.peers import Peers, _can_join
 from copyhold.manager.reconcile.plan.unresolved import is_certainly_unwanted
@@ -23,6 +22,7 @@ from copyhold.manager.reconcile.prune.step import prune, record_choices
 from copyhold.manager.reconcile.prune.subjects import _remove_people
 from copyhold.manager.reconcile.prune.unfinished_bindings import unrendered_bindings
 from copyhold.manager.reconcile.prune.waits import OUTDATED_DELAY
+from copyhold.manager.reconcile.reconciler import reconcile
 from copyhold.manager.reconcile.render.rendering import Rendering
 from copyhold.manager.reconcile.state.parent_state import WHOLE
 from copyhold.policy.account import Accounts
@@ -309,14 +309,14 @@ async def test_a_target_that_may_have_changed_to_orphan_is_kept(scene):
 async def test_the_finalizer_stays_as_long_as_a_target(scene, forbidden):
     scene.add_target(MAP, parent())
     scene.cluster.forbid(*forbidden)
-    result = await finalize(scene.ctx, await scene.state(parent(**DELETING), record()), NATIVE, save_nothing)
+    result = await reconcile(scene.ctx, await scene.state(parent(**DELETING), record()))
     assert result.finished == (scene.read(MAP) is None) == (not forbidden)
 
 
 async def test_a_parent_whose_finalizer_a_user_has_removed_prunes_nothing(scene):
     scene.add_target(MAP, parent())
     state = await scene.state(parent(deletionTimestamp=ENDED, finalizers=["example.com/keep"]), record())
-    assert (await finalize(scene.ctx, state, NATIVE, save_nothing)).finished
+    assert (await reconcile(scene.ctx, state)).finished
     assert scene.cluster.sent == []
 
 

@@ -9,13 +9,14 @@ import pytest
 from copyhold.apis.copyhold.globaltenantresource import KIND
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import FINALIZER, MANAGED, ORIGIN_PREFIX, Manifest
+from copyhold.policy.kube.velero import RESTORE_LABEL
 from copyhold.policy.plan.decide import decide
 from copyhold.policy.plan.decision import Verb
-from copyhold.policy.plan.postponing.restore import VELERO_LABEL, await_restore, was_restored
+from copyhold.policy.plan.postponing.restore import await_restore, was_restored
 from tests.support.build import MANAGER, ME, OWNER, item, stored, want
 
 CREATED, EARLIER = "2026-01-01T00:00:00Z", "2025-01-01T00:00:00Z"
-VELERO = {"labels": {VELERO_LABEL: "daily"}}
+VELERO = {"labels": {RESTORE_LABEL: "daily"}}
 
 
 def created_by(manager: str) -> Manifest:

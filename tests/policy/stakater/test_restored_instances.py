@@ -7,7 +7,7 @@ import pytest
 
 from copyhold.apis.meta import ORIGIN_PREFIX, PARENT_PREFIX, Manifest, Ref
 from copyhold.apis.record import Record
-from copyhold.policy.plan.postponing.restore import VELERO_LABEL
+from copyhold.policy.kube.velero import RESTORE_LABEL
 from copyhold.policy.stakater.restored_instances import earlier_instance
 from tests.support.instances import single, spread
 
@@ -17,7 +17,7 @@ CREATED, BEFORE = "2026-01-01T00:00:00Z", "2025-01-01T00:00:00Z"
 
 def target(uid: str = "", applied: str = "", *, velero: bool = False, **metadata: object) -> Manifest:
     """An object with the label of an instance. With the time `applied`, it has its managedFields entry too."""
-    labels = ({PARENT_PREFIX + uid: "created"} if uid else {}) | ({VELERO_LABEL: "monday"} if velero else {})
+    labels = ({PARENT_PREFIX + uid: "created"} if uid else {}) | ({RESTORE_LABEL: "monday"} if velero else {})
     fields = {"f:metadata": {"f:labels": {f"f:{PARENT_PREFIX}{uid}": {}}}}
     entry = {"manager": f"copyhold.dev/templateinstance/{uid}", "operation": "Apply", "time": applied, "fieldsV1": fields}
     identity = {"uid": "object", "resourceVersion": "5", "creationTimestamp": CREATED}
@@ -53,6 +53,6 @@ def test_an_interrupted_apply_is_repeated() -> None:
 def test_an_unlabelled_object_counts_only_during_the_restore() -> None:
     """A day later, a cluster-scoped instance may select a namespace for the first time."""
     parent = spread()
-    parent.object["metadata"] |= {"labels": {VELERO_LABEL: "monday"}, "creationTimestamp": CREATED}
+    parent.object["metadata"] |= {"labels": {RESTORE_LABEL: "monday"}, "creationTimestamp": CREATED}
     assert earlier_instance(target(velero=True), None, parent, bool, datetime.fromisoformat(CREATED)) is not None
     assert earlier_instance(target(velero=True), None, parent, bool, NOW) is None

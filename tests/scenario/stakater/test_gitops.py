@@ -6,7 +6,7 @@ import pytest
 
 from copyhold.apis.crd import crd
 from copyhold.apis.kind import EVERY, kinds
-from copyhold.policy.plan.postponing.restore import VELERO_LABEL
+from copyhold.policy.kube.velero import RESTORE_LABEL
 from tests.compatibility.controller import controller, load
 from tests.compatibility.recordings import HERE
 from tests.realserver.access import Access
@@ -50,7 +50,7 @@ def test_the_refusal_of_an_instance_without_its_template_names_the_setting(stage
     with template_webhook(stage):
         instance = stage.marked(ref(f"{V1}/v1alpha1", "TemplateInstance", "app", stage.home) | {"spec": {"template": "none"}})
         assert "admission.missingTemplate: warn" in stage.api.create(instance, dryRun="All").expect(403).body["message"]
-        instance["metadata"]["labels"][VELERO_LABEL] = "monday"
+        instance["metadata"]["labels"][RESTORE_LABEL] = "monday"
         stage.api.create(instance, dryRun="All").expect(201)
 
 

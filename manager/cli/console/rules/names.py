@@ -71,5 +71,5 @@ def result_name(result: str) -> str:
 
 def drift_of(parent: Parent) -> Manifest:
     """The condition Drifted of a cordoned parent. It is empty before the first comparison."""
-    conditions = parent.status.get("conditions") or () if parent.cordoned and not parent.deleting else ()
+    conditions = parent.status.get("conditions") or () if parent.is_paused else ()
     return next((each for each in conditions if each.get("type") == Reason.DRIFTED), {})
