@@ -16,7 +16,7 @@ from bench.versions import Version
 from copyhold.apis.intent import Identity
 from copyhold.apis.meta import RESTART, RESTART_MANAGER, Key, Manifest
 from copyhold.manager.kube.interfaces import Actor
-from copyhold.manager.reconcile.write.restarts import WORKLOADS
+from copyhold.manager.reconcile.write.workloads import WORKLOADS
 from copyhold.policy.restart.workloads import RESTARTER, SELECTOR, restart_patch
 from tests.support.controller_rbac import NAMESPACE
 
@@ -47,8 +47,8 @@ async def measure_bare(shape: Shape, version: Version, note: Note, lane: Lane) -
 
         async def restart(namespace: str) -> None:
             for resource in WORKLOADS.values():
-                for each in (await cluster.list(resource, namespace, labels=SELECTOR, actor=ACTOR)).items:
-                    patch = restart_patch(each, {Key("", "Secret", namespace, SECRET): "12345"}) or {}
+                for _ in (await cluster.list(resource, namespace, labels=SELECTOR, actor=ACTOR)).items:
+                    patch = restart_patch({Key("", "Secret", namespace, SECRET): "12345"})
                     await cluster.merge_patch(resource, namespace, "web", patch, manager=RESTART_MANAGER, actor=ACTOR)
 
         async def send() -> None:

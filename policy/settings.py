@@ -24,6 +24,7 @@ class ControllerSettings:
     waits: int = 64  # the maximum number of watches on unmanaged objects that a target waits for
     streams: int = 200  # the maximum number of watches on single sources; the watches of whole kinds have no limit
     patience: float = 1.0  # seconds that an unwanted target waits for another parent to adopt it
+    restart_delay: float = 5.0  # seconds that a restart waits for further writes of the same change
     families: frozenset[Family] = NATIVE
     kinds: frozenset[Kind] | None = None  # reconcile only these kinds; None means all
     keeps: bool = True  # whether this process also reconciles Templates and Tenants

@@ -154,8 +154,8 @@ class RolloutStatus(Ruled):
     next_stage: str | None = None
     """The stage of the next wave, or the earlier stage whose promotion that wave needs."""
     waiting_for: str | None = None
-    """What a progressing rollout waits for: `Health`, `Interval`, `Status` (one that is newer than the apply), `Promotion`, or
-    `Resume` after a pause."""
+    """What a progressing rollout waits for: `Health`, `Interval`, `Status` (one that is newer than the apply, or a restart),
+    `Promotion`, or `Resume` after a pause."""
     promotion: str | None = None
     """The value for the annotation `copyhold.dev/promote-rollout` that starts the waiting stage or ends the interval."""
     full_promotion: str | None = None

@@ -89,8 +89,9 @@ def _share(state: ParentState) -> Share:
         overridden += count * (tally.reason == Reason.OVERRIDDEN)
         blocked += count * (tally.reason in (Reason.PRUNE_BLOCKED, Reason.RECREATE_BLOCKED, Reason.CONFIRMATION_PENDING))
     ready = _readiness(state)
+    warnings = {str(Reason.RESTART_PENDING): True} if any(state.records.with_reason(Reason.RESTART_PENDING)) else {}
     share = Share(
-        {"Ready": ready == "True"} if ready else {},
+        ({"Ready": ready == "True"} if ready else {}) | warnings,
         targets,
         contested,
         blocked,
@@ -102,7 +103,7 @@ def _share(state: ParentState) -> Share:
         return share
     rollout = Progress.of(state.parent.status)
     if rollout.phase is Phase.PROGRESSING and ready == "Unknown":
-        share = replace(share, conditions={})  # a slow, healthy rollout must not fire CopyholdParentNotReady
+        share = replace(share, conditions=warnings)  # a slow, healthy rollout must not fire CopyholdParentNotReady
     if state.rollout and (deadline := wave_deadline(rollout, state.rollout.survey.fleet.spec)):
         share = replace(share, wave_deadline=deadline.timestamp())
     counts = {"updated": rollout.updated, "failed": len(rollout.failures), "pending": len(rollout.pending - rollout.failures)}

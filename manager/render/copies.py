@@ -8,7 +8,7 @@ from dataclasses import replace
 
 import orjson
 
-from copyhold.apis.intent import Creation, Query, WriteOptions
+from copyhold.apis.intent import Creation, Group, WriteOptions
 from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Invalid, Problem
 from copyhold.apis.reasons import Reason
@@ -23,14 +23,19 @@ def blank_copy(job: Job) -> list[tuple[Manifest, str]]:
     return [_BLANK] if job.copies else []
 
 
-def copy_document(query: Query, copy: Copy) -> Document:
+def copy_document(group: Group, copy: Copy) -> Document:
     """The document for one source, without the group's additional metadata."""
+    query = group.copies[copy.query]
     manifest = copy_of(
         with_keys(copy.manifest, query.keys, query.rename_keys), query.selector.keys if query.selector else frozenset()
     )
     if copy.name:
         manifest["metadata"]["name"] = copy.name
-    options = WriteOptions(ignore=sticky_fields(copy.manifest))
+    sticky = sticky_fields(copy.manifest)
+    # A kubelet keeps an immutable object while any Pod names it, so a restarted Pod could get the old data.
+    if group.policy.restart and manifest.pop("immutable", False):
+        sticky += ("immutable",)
+    options = WriteOptions(ignore=sticky)
     return Document(manifest, f"namespacedItems[{copy.query}]", write_options=options, lineage=copy.lineage)
 
 
@@ -54,7 +59,7 @@ class Copier:
     def _document(self, job: Job, copy: Copy) -> Document:
         key = id(job.group), copy.query, id(copy.manifest), copy.name
         if key not in self._converted:
-            self._converted[key] = _require_encodable(copy_document(job.group.copies[copy.query], copy))
+            self._converted[key] = _require_encodable(copy_document(job.group, copy))
         return self._converted[key]
 
 

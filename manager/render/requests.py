@@ -130,7 +130,7 @@ def gotemplates_request(jobs: Sequence[GoJob], now: datetime) -> Manifest:
 
 def copies_of(job: Job) -> list[tuple[Manifest, str]]:
     """Return (manifest, source) for each copy of the job."""
-    documents = (copy_document(job.group.copies[copy.query], copy) for copy in job.copies)
+    documents = (copy_document(job.group, copy) for copy in job.copies)
     return [(document.manifest, document.source) for document in documents]
 
 

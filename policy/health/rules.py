@@ -4,6 +4,7 @@ They differ from kstatus on purpose:
 
 - A running Job is Progressing, and a failed Pod is Unhealthy.
 - A deadline that a Deployment exceeded before the last apply or restart is Progressing, because a revert keeps it briefly.
+- The Pods of a StatefulSet must have been ready for its `minReadySeconds`.
 - An unschedulable Pod stays Progressing, because an autoscaler may add a node.
 - Without `observedGeneration`, that of the Ready condition counts.
 - `Stalled` takes precedence over `Reconciling`, and init containers count as containers.
@@ -197,6 +198,7 @@ RULES: Mapping[tuple[str, str], tuple[Rule, ...]] = {
         _only(
             lambda live: _at(live, "spec.updateStrategy.type") != "OnDelete",
             _pods(_replicas, created="replicas", ready="readyReplicas"),
+            _only(lambda live: _at(live, "spec.minReadySeconds", 0) > 0, _pods(_replicas, available="availableReplicas")),
             _NO_SURPLUS,
             _pods(lambda live: _replicas(live) - _at(live, _PARTITION, _replicas(live)), updated="updatedReplicas"),
             _only(

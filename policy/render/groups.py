@@ -64,6 +64,12 @@ def content_digest(group: Group) -> str:
     return digest_of([filters, queries, names, group.template, *namespaces])
 
 
+def _shares_content(group: Group, other: Group) -> bool:
+    """Whether two groups have the same template, or a copy or a target in common."""
+    has_same_template = bool(group.template) and group.template == other.template
+    return has_same_template or any(each in (*other.copies, *other.targets) for each in (*group.copies, *group.targets))
+
+
 class CurrentGroups:
     """Matches records to the groups of the current spec. The policy in a record may be older than that spec."""
 
@@ -72,8 +78,13 @@ class CurrentGroups:
         self._paces_by_id: dict[str, set[Pace]] = {}
         self._paces_by_copy: dict[tuple[str, str], set[Pace]] = {}  # by the kind and the name of a copy
         self._unawaited_by_id: dict[str, set[bool]] = {}  # whether it has `restart` and no `wait`
+        self._with_canary: set[str] = set()  # the IDs of the groups whose content another group restarts with `wait`
 
+        self.has_restarts = any(group.policy.restart for group in intent.groups)
+        canaries = [group for group in intent.groups if group.policy.restart and group.policy.wait]
         for position, group in enumerate(intent.groups):
+            if any(_shares_content(group, canary) for canary in canaries if canary.policy.rollout is Pace.WAVES):
+                self._with_canary.add(_id(group, position))
             pace = group.policy.rollout
             self._paces_by_id.setdefault(_id(group, position), set()).add(pace)
             self._unawaited_by_id.setdefault(_id(group, position), set()).add(group.policy.restart and not group.policy.wait)
@@ -93,6 +104,10 @@ class CurrentGroups:
     def restarts_without_wait(self, record: Record) -> bool:
         """Whether the target's group has `restart` and no `wait`. No team may halt such a rotation, even by a conflict."""
         return self._unawaited_by_id.get(record.group_id) == {True}
+
+    def has_canary(self, record: Record) -> bool:
+        """Whether a group with `restart` and `wait` is meant to test the data of the target."""
+        return record.group_id in self._with_canary
 
     def is_or_was_immediate(self, record: Record) -> bool:
         """Whether the target has `Immediate` in its present group, or had it at its last apply."""

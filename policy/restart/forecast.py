@@ -3,14 +3,18 @@
 With `policy.restart`, new data in a Secret or ConfigMap restarts the workloads that use it, if they have the restart label.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from copyhold.apis.intent import Pace
 from copyhold.apis.meta import Manifest, Ref
-from copyhold.policy.restart.workloads import SELECTOR, command, is_labelled, runs_pods
+from copyhold.policy.restart.new_data import Effect
+from copyhold.policy.restart.uses import names_pull_secret
+from copyhold.policy.restart.workloads import SELECTOR, command, has_ready_pod, is_labelled, runs_pods
 from copyhold.policy.ssa.payload import Desired
 from copyhold.policy.wording.lists import counted, some
+
+_PULL_SECRETS = ("kubernetes.io/dockerconfigjson", "kubernetes.io/dockercfg")
 
 
 class Use(NamedTuple):
@@ -18,12 +22,18 @@ class Use(NamedTuple):
 
     workload: Manifest
     target: Desired
-    has_new_data: bool  # the plan changes the data of the target
+    effect: Effect  # of the plan on the data of the target
+
+    @property
+    def has_new_data(self) -> bool:
+        """Whether the plan brings data that the Pods may not have."""
+        return self.effect is Effect.CHANGES or (self.effect is Effect.CREATES and has_ready_pod(self.workload))
 
 
-def restart_note(uses: Sequence[Use], *, has_new_data: bool, is_complete: bool) -> str:
+def restart_note(uses: Sequence[Use], *, changes_data: bool, is_complete: bool) -> str:
     """How many workloads the plan restarts, or else how many a later change would."""
-    keys = {Ref.of(use.workload).key for use in uses if is_labelled(use.workload) and use.has_new_data == has_new_data}
+    has_new_data = changes_data or any(use.has_new_data and is_labelled(use.workload) for use in uses)
+    keys = {Ref.of(use.workload).key for use in uses if is_labelled(use.workload) and (use.has_new_data or not has_new_data)}
     count = f"{'' if is_complete else 'at least '}{counted(len(keys), 'workload')}"
     where = f" in {counted(len({key.namespace for key in keys}), 'namespace')}" if keys else ""
     return f"the new data restarts {count}{where}" if has_new_data else f"a later change of the data restarts {count}{where}"
@@ -36,6 +46,23 @@ def unlabelled_warnings(uses: Sequence[Use]) -> Iterator[str]:
         names = some([f"{key.kind} {key.namespace}/{key.name}" for key in sorted(found)], 10)
         labelling = command("label --overwrite", found[min(found)], SELECTOR)
         yield f"without its label, a workload keeps the old data ({names}): run {labelling}"
+
+
+def pull_secret_warnings(
+    targets: Sequence[Desired], uses: Sequence[Use], workloads: Mapping[str, Sequence[Manifest]]
+) -> Iterator[str]:
+    """Why no restart would test a pull secret. `workloads` has those of each namespace."""
+    used = {use.target.key.name for use in uses}
+    secrets = [each for each in targets if each.manifest.get("type") in _PULL_SECRETS and each.key.name not in used]
+    for name in sorted({secret.key.name for secret in secrets}):
+        keys = [secret.key for secret in secrets if secret.key.name == name and secret.policy.wait]
+        if not keys:
+            cause = "it restarts workloads only with policy.wait: set that in a group for the canary namespaces"
+        elif any(names_pull_secret(workload, key) for key in keys for workload in workloads[key.namespace]):
+            cause = "none of its workloads always pulls: set imagePullPolicy: Always in a workload of the canary"
+        else:
+            cause = "at most a ServiceAccount or admission names it: add it to imagePullSecrets in a workload of the canary"
+        yield f"no restart tests the pull secret {name}, because {cause}"
 
 
 def awaited(uses: Sequence[Use]) -> list[Use]:
@@ -52,4 +79,5 @@ def rollout_warnings(targets: Sequence[Desired], uses: Sequence[Use], canaries: 
         yield "no failed restart can halt the rollout: set policy.wait: true in a group for the canary namespaces"
     elif canaries is not None and not any(use.target.unit in canaries for use in awaited(uses)):
         places = f" in {some(sorted(canaries))}" if canaries else ""
-        yield f"the canary has no workload to test new data: give a running workload{places} that uses it the label {SELECTOR}"
+        cause = "the canary has no workload to test new data, so the workloads of the next waves do"
+        yield f"{cause}: give a running workload{places} that uses it the label {SELECTOR}"

@@ -28,8 +28,12 @@ class Evidence:
     """The state of the units, from the records and the health checks."""
 
     unready: Mapping[str, Unready] = field(default_factory=dict)
-    unconfirmed: Mapping[str, datetime] = field(default_factory=dict)  # the time of an apply that is newer than the status
+    unconfirmed: Mapping[str, datetime] = field(
+        default_factory=dict
+    )  # the time of an apply whose status or restart is still to come
     unread: bool = False  # a target could not be read again, and the caller will retry
+    tested: bool = False  # a restarted workload of the current wave is healthy
+    needs_interval: bool = True  # False if the current wave has changed nothing that could fail later
 
     def seconds_for_status(self, progress: Progress, now: datetime) -> dict[str, float]:
         """For each unit of the current wave that may still report a new status: the seconds that it has left."""
@@ -73,7 +77,8 @@ def _proceed(progress: Progress, fleet: Fleet, evidence: Evidence, requests: Req
 
     waiting_for = _waiting_for(progress, fleet, evidence, requests, now)
     if waiting_for is None:
-        return next_wave(progress, fleet)
+        position = replace(progress.position, tested=progress.position.tested or evidence.tested)
+        return next_wave(replace(progress, position=position), fleet)
     return replace(progress, waiting_for=str(waiting_for))
 
 
@@ -150,7 +155,7 @@ def _waiting_for(progress: Progress, fleet: Fleet, evidence: Evidence, requests:
         return WaitingFor.HEALTH
 
     between_waves = bool(progress.pending) and progress.position.wave > 0
-    if between_waves and _interval_left(progress, fleet.spec, now) > 0:
+    if between_waves and evidence.needs_interval and _interval_left(progress, fleet.spec, now) > 0:
         return WaitingFor.INTERVAL
     if progress.position.current and evidence.seconds_for_status(progress, now):
         return WaitingFor.STATUS
@@ -252,6 +257,7 @@ def next_wave(progress: Progress, fleet: Fleet) -> Progress:
         stage="" if progress.backlog.reverting else fleet.stage_of(units).name,
         current=units,
         earlier=(progress.position.earlier | progress.position.current) - units,
+        tested=progress.position.tested,
     )
     backlog = replace(progress.backlog.having(progress.pending - units), unstarted=False)
     health = progress.health.with_timers_of(progress.changed - units)

@@ -46,7 +46,7 @@ def next_step(progress: Progress, parent: Parent) -> list[str]:
     """Messages about what a progressing rollout waits for, apart from the health of targets."""
     waits: dict[str, str] = {
         WaitingFor.INTERVAL: "waiting for spec.rollout.interval",
-        WaitingFor.STATUS: f"waiting up to {SETTLE:.0f} s for a status that is newer than the apply",
+        WaitingFor.STATUS: f"waiting up to {SETTLE:.0f} s for a restart, or for a status that is newer than the apply",
     }
     newer_source = (
         "a source has changed again, and Copyhold first updates a wave of the namespaces that were already waiting: "

@@ -28,6 +28,7 @@ class Position:
     earlier: Units = frozenset()
     applied_at: datetime | None = None  # None until the current wave has been applied
     healthy_since: datetime | None = None  # None while a unit of the current wave may still become healthy
+    tested: bool = False  # in an earlier wave of this change, a restarted workload has passed
 
 
 @value_class

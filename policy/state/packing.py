@@ -6,7 +6,7 @@ An absent part is the empty string. Any stored text is packed again unchanged, e
 | --- | --- |
 | `fields`: what the parent owned after its apply | `DIGEST`, `ENTRY+EXCEPTIONS`, `ENDING/DIGEST` |
 | `seen`: what the reason depends on | `PAYLOAD:VERSION:FORCING`, `DIGEST`, `generation N`, `Missing` |
-| `restart` | `DIGEST:STAGE:VERSION:WITNESSES`, without trailing colons |
+| `restart` | `DIGEST:STAGE:VERSION:WITNESSES:WRITTEN:created:cached`, without trailing colons |
 | `exclusive`, `people`, `sharers` | entries with spaces between them |
 
 `DIGEST` is the usual form of `fields`: a digest of the parent's managedFields entry. The second form is for an apply that has
@@ -92,7 +92,8 @@ def pack_restart(restart: Restart) -> str:
     if restart.unknown_text is not None:
         return restart.unknown_text
     witnesses = "" if restart.witnesses is None else restart.witnesses
-    return f"{restart.digest}:{restart.stage}:{restart.version}:{witnesses}".rstrip(":")
+    flags = f"{'created' if restart.is_create else ''}:{'cached' if restart.may_be_cached else ''}"
+    return f"{restart.digest}:{restart.stage}:{restart.version}:{witnesses}:{restart.written or ''}:{flags}".rstrip(":")
 
 
 @lru_cache(_CACHED)
@@ -100,9 +101,12 @@ def unpack_restart(text: str) -> Restart | None:
     """Parse `Record.restart`. An unknown stage counts as done."""
     if text == "":
         return None
-    digest, stage, version, count, *_ = (text + ":::").split(":")  # empty parts at the end are not stored
+    digest, stage, version, count, time, created, cached, *_ = (text + ":" * 6).split(":")  # empty ends are not stored
     witnesses = int(count) if _NUMBER.fullmatch(count) else None
-    restart = Restart(digest, _STAGES.get(stage, Stage.DONE), version, witnesses)
+    written = int(time) if _NUMBER.fullmatch(time) else 0
+    restart = Restart(
+        digest, _STAGES.get(stage, Stage.DONE), version, witnesses, written, created == "created", cached == "cached"
+    )
     return restart if pack_restart(restart) == text else restart._replace(unknown_text=text)
 
 

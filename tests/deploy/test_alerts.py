@@ -201,6 +201,7 @@ SERIES = {
     # A single sample: the series starts with the first occurrence, and the replica stops right after it.
     "CopyholdTargetsLeftBehind": ("copyhold_targets_left_behind_timestamp_seconds", "_ 60 stale"),
     "CopyholdRevocationPending": ("copyhold_revocation_pending", "1x20"),
+    "CopyholdRestartPending": ('copyhold_parent_condition{condition="RestartPending"}', "1x20"),
     "CopyholdRemovalsHeld": ("copyhold_prune_blocked", "1x20"),
     "CopyholdNotificationsDelayed": ("copyhold_notification_delay_seconds", "0+60x20"),
     "CopyholdNotificationsUndelivered": ('copyhold_notifications_total{result="dropped"}', "0 1x100"),

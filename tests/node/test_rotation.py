@@ -107,7 +107,7 @@ def test_a_good_password_reaches_all_pods_and_bad_ones_stop_in_the_canary(cluste
     cluster.api.create(SOURCE | {"stringData": {"password": "good-1"}}).expect(201)
     copy = f"copy secret/db --namespace platform --name db --to team-* --restart --canary {CANARY} --yes"
     cluster.copyhold(*copy.split())
-    cluster.api.merge_patch(PARENT, {"spec": {"rollout": {"timeout": "20s"}}}).expect(200)
+    cluster.api.merge_patch(PARENT, {"spec": {"rollout": {"timeout": "20s", "interval": "0s"}}}).expect(200)
     deploy(cluster, tmp_path / "web", "1")
     completes(cluster, "good-1")
 

@@ -141,7 +141,7 @@ def test_only_the_group_of_the_canary_waits():
         ({"recreate": True, "restart": True}, *names("t-*", "t-x t-y t-dev").values()),
         ({"recreate": True, "restart": True, "wait": True}, *names("t-dev").values()),
     ]
-    assert spec["rollout"] == {"canary": label_selector(Selector.of({"kubernetes.io/metadata.name": "t-dev"}))}
+    assert spec["rollout"] == {"canary": label_selector(Selector.of({"kubernetes.io/metadata.name": "t-dev"})), "interval": "1m"}
     assert after(PLAIN | CANARY, {"restarts": False, "canaries": ("t-dev-",)}) == after(PLAIN)
 
 

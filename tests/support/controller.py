@@ -299,5 +299,6 @@ def options(default: Identity | None = None, **other: Any) -> ControllerSettings
     """Settings with a default ServiceAccount for cluster-scoped parents.
 
     A permit gets no default `keepFor`, like the stored ones of release 0.7.0. Its deletion then shows that its end is complete.
+    A restart does not wait for further writes.
     """
-    return replace(ControllerSettings(accounts=Accounts(default=default), permit_keep_for=""), **other)
+    return replace(ControllerSettings(accounts=Accounts(default=default), permit_keep_for="", restart_delay=0.0), **other)

@@ -168,6 +168,16 @@ spec:
         description: >-
           Run `kubectl describe` on the resource. Its RevocationPending condition names the bindings, the cause and the remedy.
         {{- include "copyhold.runbook" (list . "CopyholdRevocationPending") | nindent 8 }}
+    - alert: CopyholdRestartPending
+      expr: max by (kind, namespace, name) (copyhold_parent_condition{condition="RestartPending"}) == 1
+      for: 15m
+      labels:
+        severity: warning
+      annotations:
+        summary: {{ "Pods keep old data that {{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} has replaced." | quote }}
+        description: >-
+          Run `kubectl describe` on the resource. Its RestartPending condition names the workloads, the cause and the remedy.
+        {{- include "copyhold.runbook" (list . "CopyholdRestartPending") | nindent 8 }}
     - alert: CopyholdRemovalsHeld
       expr: sum by (kind) (copyhold_prune_blocked) > 0
       for: 15m

@@ -82,7 +82,7 @@ if TYPE_CHECKING:
     multiple=True,
     callback=split_commas,
     metavar="NAMESPACE,...",
-    help="Update these namespaces first, and the others only when their workloads are healthy. NAMESPACE- removes one.",
+    help="Update these namespaces first, and the others a minute after their workloads are healthy. NAMESPACE- removes one.",
 )
 @click.option(
     "--service-account",

@@ -5,15 +5,24 @@ from dataclasses import replace
 
 from copyhold.apis.meta import Manifest
 from copyhold.apis.problems import Problem
-from copyhold.manager.client.planner.plan_report import PlanReport
+from copyhold.manager.client.planner.plan_report import PlannedTarget, PlanReport
 from copyhold.manager.client.planner.planner import Planner
 from copyhold.manager.common.pacing import gathered
-from copyhold.manager.reconcile.write.restarts import WORKLOADS
-from copyhold.policy.restart.forecast import Use, awaited, restart_note, rollout_warnings, unlabelled_warnings
-from copyhold.policy.restart.progress import causes_restart
-from copyhold.policy.restart.workloads import uses
+from copyhold.manager.reconcile.write.workloads import WORKLOADS
+from copyhold.policy.restart.forecast import (
+    Use,
+    awaited,
+    pull_secret_warnings,
+    restart_note,
+    rollout_warnings,
+    unlabelled_warnings,
+)
+from copyhold.policy.restart.new_data import Effect, effect_of, takeover_effect
+from copyhold.policy.restart.uses import uses
 from copyhold.policy.rollout.workloads import interval_warnings
+from copyhold.policy.ssa.payload import Desired
 from copyhold.policy.wording.lists import some
+from copyhold.policy.write.transfers import may_inherit
 
 
 async def with_restarts(planner: Planner, reports: Sequence[PlanReport]) -> Sequence[PlanReport]:
@@ -22,33 +31,39 @@ async def with_restarts(planner: Planner, reports: Sequence[PlanReport]) -> Sequ
 
 
 async def _with_restart_notes(planner: Planner, report: PlanReport) -> PlanReport:
-    targets = []
-    for target in report.targets:
-        item = target.outcome.decision.item
-        if item.desired and item.desired.policy.restart:
-            has_new_data = target.outcome.succeeds and causes_restart(item.desired, item.record)
-            targets.append((item.desired, has_new_data))
+    rendered = ((target.outcome, target.outcome.decision.item.desired) for target in report.targets)
+    targets = [(desired, _effect(report, target, desired)) for target, desired in rendered if desired and desired.policy.restart]
     if not targets:
         return report
 
     namespaces = sorted({desired.key.namespace for desired, _ in targets})
     found = dict(zip(namespaces, await gathered(_workloads(planner, name) for name in namespaces), strict=True))
     used = [
-        Use(workload, desired, is_new)
-        for desired, is_new in targets
+        Use(workload, desired, effect)
+        for desired, effect in targets
         for workload in found[desired.key.namespace] or ()
-        if uses(workload, desired.key)
+        if uses(workload, desired.key, waits=desired.policy.wait)
     ]
 
     unknown = [name for name in namespaces if found[name] is None]
-    note = restart_note(used, has_new_data=any(is_new for _, is_new in targets), is_complete=not unknown)
+    note = restart_note(used, changes_data=any(effect is Effect.CHANGES for _, effect in targets), is_complete=not unknown)
     warnings = list(unlabelled_warnings(used))
     if unknown:
         note += f"; you cannot list the workloads in {some(unknown)}"
-    elif (intent := report.parent.intent()).rollout is not None:
-        warnings += rollout_warnings([desired for desired, _ in targets], used, report.canaries)
-        warnings += interval_warnings(intent, (use.workload for use in awaited(used)))
+    else:
+        wanted = [desired for desired, _ in targets]
+        warnings += pull_secret_warnings(wanted, used, {name: workloads or () for name, workloads in found.items()})
+        if (intent := report.parent.intent()).rollout is not None:
+            warnings += rollout_warnings(wanted, used, report.canaries)
+            warnings += interval_warnings(intent, (use.workload for use in awaited(used)))
     return replace(report, notes=(*report.notes, note), warnings=tuple(dict.fromkeys((*report.warnings, *warnings))))
+
+
+def _effect(report: PlanReport, target: PlannedTarget, desired: Desired) -> Effect:
+    effect = effect_of(target.decision) if target.succeeds else Effect.NOTHING
+    if effect is not Effect.TAKES_OVER or report.owner is None:
+        return effect
+    return takeover_effect(desired, target.preview.found, inherits=may_inherit(target.decision, report.owner))
 
 
 async def _workloads(planner: Planner, namespace: str) -> list[Manifest] | None:

@@ -16,6 +16,7 @@ from copyhold.manager.reconcile.state.parent_state import WHOLE, ParentState, Ro
 from copyhold.manager.reconcile.write.health import POLL_PERIOD, HealthChecks
 from copyhold.manager.reconcile.write.restarts import Restarts
 from copyhold.policy.kube.timestamps import parse_time
+from copyhold.policy.restart.progress import is_due_since, is_new_and_idle, is_tested, is_unready
 from copyhold.policy.rollout.advance import Evidence
 from copyhold.policy.rollout.progress import Phase, Progress, WaitingFor
 from copyhold.policy.rollout.readiness import affects_wave, unready_units
@@ -62,24 +63,30 @@ def wave_evidence(state: ParentState, rollout: RolloutState) -> Evidence:
     def is_ignored(record: Record) -> bool:
         """Whether a target cannot halt the rollout.
 
-        It cannot if it restarts workloads without `policy.wait`, if its failure is older than the rollout, or if its item is
+        It cannot if it restarts workloads that are not awaited, if its failure is older than the rollout, or if its item is
         the cause.
         """
-        if rollout.survey.current_groups.restarts_without_wait(record):
+        if rollout.survey.current_groups.restarts_without_wait(record) and not is_unready(record):
             return True
         is_left_over = record.unit in cannot_prune and not rollout.survey.is_rendered(record)
         return is_left_over or _failed_before(rollout, record) or rollout.survey.is_ignored(record, leaving)
 
     unready = unready_units(state.records, leaving, problems, state.retries.unwanted.keys(), may_recover, is_ignored)
     current = progress.position.current
-    if not state.health or not current:
+    if not current or not (state.health or rollout.survey.current_groups.has_restarts):
         return Evidence(unready)
 
-    # A status from before the apply proves nothing. For each unit, find the time of the last apply among the targets with such a
-    # status. The list is sorted by time, so the last one stays in the dictionary.
-    outdated = (state.records[key] for key in state.records.of((*current, SHARED)) if is_outdated(key))
-    applies = sorted((record.last_apply, record.unit) for record in outdated if affects_wave(record) and record.last_apply)
-    return Evidence(unready, {unit: parse_time(time) for time, unit in applies})
+    # A status from before the apply proves nothing, and a restart may still be delayed. For each unit, find the time of the last
+    # apply among such targets. The list is sorted by time, so the last one stays in the dictionary.
+    in_wave = [record for key in state.records.of((*current, SHARED)) if affects_wave(record := state.records[key])]
+    unconfirmed = (each for each in in_wave if is_outdated(each.key) or is_due_since(each, progress.position.applied_at))
+    applies = sorted((record.last_apply, record.unit) for record in unconfirmed if record.last_apply)
+    return Evidence(
+        unready,
+        {unit: parse_time(time) for time, unit in applies},
+        tested=any(map(is_tested, in_wave)),
+        needs_interval=not in_wave or not all(map(is_new_and_idle, in_wave)),
+    )
 
 
 async def read_health_again(ctx: ReconcileContext, state: ParentState, progress: Progress, result: Result) -> dict[str, Problem]:

@@ -5,6 +5,7 @@ from copyhold.apis.record import Record
 from copyhold.apis.values import value_class
 from copyhold.manager.reconcile.state.parent_state import WHOLE
 from copyhold.policy.plan.decision import Decision, Owner
+from copyhold.policy.restart.new_data import Write
 from copyhold.policy.ssa.ownership import Live
 from copyhold.policy.state.records import settle
 
@@ -18,6 +19,7 @@ class Outcome:
     problem: Problem | None = None
     live: Live | None = None
     wrote: bool = False
+    write: Write | None = None  # with `policy.restart`: what a successful apply has done to the data
     orphan_digest: str = ""  # of an object that was orphaned; while it matches, the parent can manage the object again
 
     @property

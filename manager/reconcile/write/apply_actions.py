@@ -17,15 +17,16 @@ from copyhold.manager.reconcile.read.resources import resource_for
 from copyhold.manager.reconcile.state.outcome import Outcome, failure_outcome
 from copyhold.manager.reconcile.write.attempts import write
 from copyhold.manager.reconcile.write.options import ExecuteOptions
-from copyhold.manager.reconcile.write.ssa import read, repair_ownership
+from copyhold.manager.reconcile.write.ssa import read, repair_ownership, try_read
 from copyhold.manager.reconcile.write.transfer import inherit
 from copyhold.policy.kube.deep_json import encode_json
 from copyhold.policy.plan.decision import Decision, Owner, Verb
+from copyhold.policy.restart.new_data import Effect, Write, effect_of, takeover_effect, write_time
 from copyhold.policy.ssa.ownership import Live, field_manager, observe, summarize
 from copyhold.policy.ssa.payload import marks_only
 from copyhold.policy.state.records import applied_record, joined_record, settle
 from copyhold.policy.write.metadata_update import metadata_update
-from copyhold.policy.write.transfers import with_exclusive_fields
+from copyhold.policy.write.transfers import may_inherit, with_exclusive_fields
 
 
 def apply(options: ExecuteOptions, owner: Owner, decision: Decision) -> Awaitable[Outcome]:
@@ -52,6 +53,7 @@ async def _write(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
     assert desired is not None  # noqa: S101 - only desired targets are applied
     if decision.metadata_only:
         return await _update_metadata(options, owner, decision)
+    effect = await _effect(options, owner, decision) if desired.policy.restart else None
     try:
         decision, applied = await write(options.cluster, owner, decision, options.recreate)
     except Conflict as problem:
@@ -66,7 +68,17 @@ async def _write(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
         return await _undo(options, owner, decision, observe(applied.object))
     after = summarize(applied.object)
     record = with_exclusive_fields(applied_record(decision, owner, after, options.now()), decision, owner, applied.object)
-    return Outcome(decision, record, live=after, wrote=True)
+    done = None if effect is None else Write(effect, write_time(applied.object, owner.manager))
+    return Outcome(decision, record, live=after, wrote=True, write=done)
+
+
+async def _effect(options: ExecuteOptions, owner: Owner, decision: Decision) -> Effect:
+    """What the apply will do to the data of a target with `policy.restart`."""
+    effect = effect_of(decision)
+    if effect is not Effect.TAKES_OVER or decision.item.desired is None:
+        return effect
+    found = await try_read(options.cluster, owner, decision, required=False)
+    return takeover_effect(decision.item.desired, found, inherits=may_inherit(decision, owner))
 
 
 async def _join(options: ExecuteOptions, owner: Owner, decision: Decision, problem: Conflict) -> Outcome:

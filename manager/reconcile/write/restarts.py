@@ -2,43 +2,53 @@
 
 `add` collects the targets whose restart is not done. `run` then lists the labelled workloads of each namespace,
 patches those that use new data, and records their health. A restart is DUE until the patches are sent. It is AWAITED while
-`policy.wait` checks the health, for which the target is requeued. In a rollout, that lasts until the wave of its unit has passed.
+their health is checked, for which the target is requeued. In a rollout, that lasts until the wave of its unit has passed.
+
+The workloads are awaited with `policy.wait`. If those of a canary have not tested the new data, the next waves *stand in* for it.
 """
 
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from itertools import islice
+from math import inf
 
-from copyhold.apis.intent import Identity
-from copyhold.apis.meta import RESTART_MANAGER, Key, Manifest
-from copyhold.apis.problems import Forbidden, Gone, Invalid, Problem, Unavailable
+from copyhold.apis.meta import Key, Manifest
+from copyhold.apis.problems import Problem, Stale, Unavailable
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
 from copyhold.apis.restart import Stage
 from copyhold.apis.values import value_class
 from copyhold.manager.common.pacing import gathered
-from copyhold.manager.common.source_budget import READING, SourceBudget
-from copyhold.manager.kube.interfaces import Actor, Resource
 from copyhold.manager.reconcile.context import ReconcileContext, Result
 from copyhold.manager.reconcile.state.outcome import Outcome
 from copyhold.manager.reconcile.state.parent_state import ParentState
 from copyhold.manager.reconcile.write.health import POLL_PERIOD
+from copyhold.manager.reconcile.write.workloads import Workloads
 from copyhold.policy.kube.timestamps import parse_time
-from copyhold.policy.memory import MIB
-from copyhold.policy.plan.decision import Decision, Verb
-from copyhold.policy.restart.progress import after_restart, before_apply, restart_of, unfinished, with_restart
-from copyhold.policy.restart.workloads import KINDS, RESTARTER, SELECTOR, restart_patch, title, uses
+from copyhold.policy.plan.decision import Decision
+from copyhold.policy.restart.new_data import before_write, restart_of
+from copyhold.policy.restart.pods import crash_message
+from copyhold.policy.restart.progress import (
+    after_restart,
+    can_test,
+    needs_patch,
+    not_restarted,
+    unfinished,
+    users_of,
+    with_restart,
+)
+from copyhold.policy.restart.workloads import restart_patch, tests_data, title
 from copyhold.policy.rollout.progress import Phase
-
-WORKLOADS = {kind: Resource("apps", "v1", kind, f"{kind.lower()}s", namespaced=True) for kind in KINDS}
-
-MOST_BYTES = 8 * MIB
-"""The size of the labelled workloads of one namespace, about 1,000 of them. A team must not use up the controller's memory."""
+from copyhold.policy.rollout.readiness import affects_wave
 
 FIRST_POLL = 1.0
 """The least seconds between two reads of the workloads. The delay grows with the time since the apply."""
 
-_NOT_INSTALLED = "upgrade the Helm chart, or apply deploy/manager/restarter.yaml"
+PINNED_ATTEMPTS = 2
+"""How often a patch requires an unchanged workload. The next one does not, because a second restart is better than none."""
+
+Failures = list[tuple[str, Problem]]
+"""Problems, each with the unit or the part of its target."""
 
 
 @value_class
@@ -48,14 +58,26 @@ class _Unfinished:
     applied: Record
     reported: Record
     waits: bool  # whether the health of the workloads counts for the target
+    may_stand_in: bool = False  # it counts if the workloads can test the data
+
+    def with_workloads(self, workloads: Sequence[Manifest]) -> _Unfinished:
+        """Decide from the workloads before their restart whether the target stands in for the canary."""
+        stands_in = self.may_stand_in and can_test(self.applied, users_of(self.applied, workloads, waits=True))
+        return replace(self, waits=self.waits or stands_in, may_stand_in=False)
+
+    def users(self, workloads: Sequence[Manifest]) -> list[Manifest]:
+        return users_of(self.applied, workloads, waits=self.waits)
+
+    def needs_patch(self, workload: Manifest) -> bool:
+        return bool(self.users([workload])) and needs_patch(self.applied, workload, waits=self.waits)
 
 
 def with_pending_restart(decision: Decision, pending: Record | None) -> Record | None:
     """The record to store before a write, or None if the stored one is enough. `pending` is that record without a restart."""
     desired = decision.item.desired
-    if desired is None or not desired.policy.restart or decision.verb not in (Verb.CREATE, Verb.ADOPT, Verb.APPLY):
+    if desired is None or not desired.policy.restart:
         return pending
-    return before_apply(desired, pending or decision.item.record) or pending
+    return before_write(decision, pending or decision.item.record) or pending
 
 
 class Restarts:
@@ -73,106 +95,106 @@ class Restarts:
         if desired is None or record is None or not (desired.policy.restart or record.restart):
             return
         live = outcome.live or outcome.decision.item.live
-        reported = with_restart(desired, before, record, live.version if live else "")
+        reported = with_restart(desired, before, record, live.version if live else "", outcome.write)
+        if isinstance(outcome.problem, Unavailable) and outcome.problem.maybe_done:
+            reported = before_write(outcome.decision, reported) or reported
         self._state.put(record.key, reported)
 
         stage = restart_of(reported).stage
         is_applied = record.ok and record.reason is not Reason.TERMINATING
-        if is_applied and stage is not Stage.DONE:
-            # Once the restart has succeeded and no running wave has the unit, the health of the workloads no longer counts. A
-            # team's later deployment must not make the parent unready.
-            has_passed = stage is not Stage.DUE and reported.ok and not self._is_in_wave(record)
-            self._add(replace(record, restart=reported.restart), reported, waits=desired.policy.wait and not has_passed)
+        if not is_applied or stage is Stage.DONE:
+            return
+        # Once the restart has succeeded and no running wave has the unit, the health of the workloads no longer counts. A
+        # team's later deployment must not make the parent unready.
+        has_passed = stage is not Stage.DUE and reported.ok and not self._is_in_wave(record)
+        is_untested = self._is_untested(record)
+        waits = (desired.policy.wait and not has_passed) or (is_untested and stage is Stage.AWAITED)
+        self._add(_Unfinished(replace(record, restart=reported.restart), reported, waits, is_untested and stage is Stage.DUE))
 
     def repeat(self, keys: Iterable[Key]) -> None:
         """Make `run` read the healthy workloads of these targets again."""
         for key in keys:
             record = self._state.records[key]
-            if record.restart and record.reason is Reason.SUCCEEDED and restart_of(record).stage is Stage.AWAITED:
-                self._add(record, record, waits=True)
+            if record.restart and record.ok and restart_of(record).stage is Stage.AWAITED:
+                self._add(_Unfinished(record, record, waits=True))
 
-    def _add(self, applied: Record, reported: Record, *, waits: bool) -> None:
-        self._by_namespace.setdefault(applied.key.namespace, []).append(_Unfinished(applied, reported, waits))
+    def _add(self, target: _Unfinished) -> None:
+        self._by_namespace.setdefault(target.applied.key.namespace, []).append(target)
 
     def _is_in_wave(self, record: Record) -> bool:
         progress = self._state.rollout.progress if self._state.rollout else None
         return progress is not None and progress.phase is not Phase.COMPLETE and record.unit in progress.position.current
 
-    async def run(self, result: Result) -> list[tuple[str, Problem]]:
-        """Patch and read the workloads, and add the next reads to `result`. Returns the problems with their units."""
-        failures: list[tuple[str, Problem]] = []
+    def _is_untested(self, record: Record) -> bool:
+        """Whether the target is in the current wave, and its canary has had no restarted workload that passed."""
+        rollout = self._state.rollout
+        if rollout is None or rollout.progress.position.tested or not affects_wave(record):
+            return False
+        return self._is_in_wave(record) and rollout.survey.current_groups.has_canary(record)
+
+    async def run(self, result: Result) -> Failures:
+        """Patch and read the workloads, and add the next reads to `result`."""
+        failures: Failures = []
         namespaces = iter(self._by_namespace.items())
         while chunk := list(islice(namespaces, self._ctx.settings.width)):
             for found in await gathered(self._restart(namespace, targets, result) for namespace, targets in chunk):
                 failures += found
         return failures
 
-    async def _restart(self, namespace: str, targets: Sequence[_Unfinished], result: Result) -> list[tuple[str, Problem]]:
+    async def _restart(self, namespace: str, targets: Sequence[_Unfinished], result: Result) -> Failures:
         """Patch the workloads of one namespace, and update the record of each target from the workloads that use it."""
-        restarts = {target.applied.key: restart_of(target.applied) for target in targets}
-        versions = {key: restart.version for key, restart in restarts.items() if restart.stage is Stage.DUE}
+        client = Workloads(self._ctx, self._state.parent, namespace)
         try:
-            workloads = await self._list(namespace)
+            workloads = await client.read()
+            targets = [target.with_workloads(workloads) for target in targets]
+            targets = [target for target in targets if not self._delay(target, workloads, result)]
+            workloads, refusals = await _patch_all(client, targets, workloads)
         except Problem as problem:
-            return [self._record_problem(target, _with_remedy(problem, "its workloads cannot be listed")) for target in targets]
+            return [self._record_problem(target, problem) for target in targets]
 
-        patched = [await self._patch(workload, versions) for workload in workloads]
         failures = []
         for target in targets:
-            key = target.applied.key
-            using = [(workload, problem) for workload, problem in patched if uses(workload, key)]
-            if refused := next((problem for _, problem in using if problem and key in versions), None):
-                failures.append(self._record_problem(target, refused))
-                continue
-            record = after_restart(
-                target.applied,
-                [workload for workload, _ in using],
-                waits=target.waits,
-                is_in_wave=self._is_in_wave(target.applied),
-                others_wait=bool(self._state.rollout and self._state.rollout.progress.pending),
-            )
-            self._put(target, record)
-            if restart_of(record).stage is Stage.AWAITED:
-                age = (self._ctx.clock.now() - parse_time(record.last_apply)).total_seconds()
-                result.requeue_after(record.part, min(max(age / 4, FIRST_POLL), POLL_PERIOD))
+            try:
+                if refusal := next(
+                    filter(None, (refusals.get(title(each)) for each in filter(target.needs_patch, workloads))), None
+                ):
+                    raise refusal
+                await self._judge(client, target, target.users(workloads), result)
+            except Problem as problem:
+                failures.append(self._record_problem(target, problem))
         return failures
 
-    @property
-    def _actor(self) -> Actor:
-        parent = self._state.parent
-        return Actor(Identity(self._ctx.settings.namespace, RESTARTER), parent.uid, restricted=parent.is_local)
+    def _delay(self, target: _Unfinished, workloads: Sequence[Manifest], result: Result) -> bool:
+        """Postpone the restart for a recent write, because another write of the change may follow. Returns whether it did."""
+        left = self._ctx.settings.restart_delay - self._age(target.applied)
+        if left <= 0 or not any(map(target.needs_patch, workloads)):
+            return False
+        self._put(target, not_restarted(target.applied, waits=target.waits))
+        result.requeue_after(target.applied.part, left)
+        return True
 
-    async def _list(self, namespace: str) -> list[Manifest]:
-        """The labelled workloads of a namespace. `READING` makes the client stop when the responses exceed `MOST_BYTES`."""
-        with SourceBudget(MOST_BYTES).step() as step:
-            token = READING.set(step)
-            try:
-                lists = [
-                    await self._ctx.cluster.list(WORKLOADS[kind], namespace, labels=SELECTOR, actor=self._actor) for kind in KINDS
-                ]
-            except Invalid as problem:
-                if not step.is_exceeded:
-                    raise
-                raise problem.reworded(f"those with the label exceed {MOST_BYTES // MIB} MiB: label fewer workloads") from None
-            finally:
-                READING.reset(token)
-        return [workload for listing in lists for workload in listing.items]
+    async def _judge(self, client: Workloads, target: _Unfinished, users: Sequence[Manifest], result: Result) -> None:
+        """Record the health of a target whose users are all patched. Raises the problems of listing their Pods."""
+        key = target.applied.key
+        restart = restart_of(target.applied)
+        is_in_wave = self._is_in_wave(target.applied)
+        crash = ""
+        if target.waits and is_in_wave and restart.stage is Stage.AWAITED:
+            for user in (user for user in users if tests_data(user, key, restart.version)):
+                if crash := crash_message(user, await client.pods(user), key, restart.version):
+                    break
 
-    async def _patch(self, workload: Manifest, versions: dict[Key, str]) -> tuple[Manifest, Problem | None]:
-        """The workload after its patch, if it needs one. A refusal does not keep the other workloads from theirs."""
-        if (patch := restart_patch(workload, versions)) is None:
-            return workload, None
-        resource = WORKLOADS[workload["kind"]]
-        metadata = workload["metadata"]
-        try:
-            patched = await self._ctx.cluster.merge_patch(
-                resource, metadata["namespace"], metadata["name"], patch, manager=RESTART_MANAGER, actor=self._actor
-            )
-        except Gone:  # it was deleted after the list; without a spec, it uses no target
-            return workload | {"spec": {}}, None
-        except Problem as problem:
-            return workload, _with_remedy(problem, f"{title(workload)} is not restarted")
-        return patched, None
+        others_wait = bool(self._state.rollout and self._state.rollout.progress.pending)
+        record = after_restart(target.applied, users, crash, waits=target.waits, is_in_wave=is_in_wave, others_wait=others_wait)
+        self._put(target, record)
+        if restart_of(record).stage is Stage.AWAITED:
+            result.requeue_after(record.part, min(max(self._age(record) / 4, FIRST_POLL), POLL_PERIOD))
+
+    def _age(self, record: Record) -> float:
+        """The seconds since the last recorded apply. A write whose result was lost is old."""
+        if not record.last_apply:
+            return inf
+        return max((self._ctx.clock.now() - parse_time(record.last_apply)).total_seconds(), 0.0)
 
     def _record_problem(self, target: _Unfinished, problem: Problem) -> tuple[str, Problem]:
         """Record a problem on the target, and return it with its part.
@@ -188,9 +210,25 @@ class Restarts:
             self._state.put(record.key, record)
 
 
-def _with_remedy(problem: Problem, what: str) -> Problem:
-    if isinstance(problem, Forbidden) and problem.reason is not Reason.REFUSED:
-        return problem.reworded(f"{what}, because ServiceAccount {RESTARTER} lacks its roles: {_NOT_INSTALLED}")
-    if problem.reason is Reason.REFUSED:
-        return problem.reworded(f"{what}: {problem}: allow the patch, or restart the workload yourself and remove its label")
-    return problem.reworded(f"{what}: {problem}")
+async def _patch_all(
+    client: Workloads, targets: Sequence[_Unfinished], workloads: Sequence[Manifest], pinned_attempts: int = PINNED_ATTEMPTS
+) -> tuple[list[Manifest], dict[str, Problem]]:
+    """The workloads after their patches, and the refusals by title. Raises the problems of listing them again.
+
+    Another parent may restart a workload at the same time, which makes this restart needless. So a patch is pinned to the
+    listed version, and a conflict leads to a new list.
+    """
+    patched = []
+    refusals = {}
+    for workload in workloads:
+        versions = {each.applied.key: restart_of(each.applied).version for each in targets if each.needs_patch(workload)}
+        pin = {"metadata": {"resourceVersion": workload["metadata"]["resourceVersion"]}} if pinned_attempts else {}
+        try:
+            patched.append(await client.patch(workload, restart_patch(versions) | pin) if versions else workload)
+        except Problem as problem:  # it does not keep the other workloads from their restarts
+            patched.append(workload)
+            refusals[title(workload)] = problem
+
+    if pinned_attempts and any(isinstance(problem, Stale) for problem in refusals.values()):
+        return await _patch_all(client, targets, await client.read(), pinned_attempts - 1)
+    return patched, refusals

@@ -74,7 +74,9 @@ class Site:
         self.put(*values["objects"])
         command, *words = values["args"]
         given = main.get_command(None, command).make_context(command, words).params
-        self.replica.options = ControllerSettings().with_flags(**{name: given[name] for name in FLAGS if given.get(name)})
+        self.replica.options = ControllerSettings(restart_delay=0.0).with_flags(
+            **{name: given[name] for name in FLAGS if given.get(name)}
+        )
         controller = self.replica.start().controller
         controller.ctx = replace(controller.ctx, clock=replace(controller.ctx.clock, monotonic=self.monotonic))
         judging(self.api, "shop")

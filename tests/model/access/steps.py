@@ -76,6 +76,8 @@ def distribute(site, world, pace="waves"):
     """Copy the password with restarts. No workload of the model ever becomes healthy, so the canary has none."""
     canary = f"--canary {CANARY}" if pace == "waves" else f"--canary {CANARY}-" if world.has_canary else ""
     site.run(ADMINISTRATOR, f"copy secret/db -n tools --to {CANARY},{','.join(TEAMS)} --name db --restart {canary} {YES}")
+    if pace == "waves":
+        site.api.merge_patch(ROTATING, {"spec": {"rollout": {"interval": "0s"}}}).expect(200)
     world.has_canary = pace == "waves"
 
 

@@ -27,6 +27,8 @@ def test_the_plan_counts_the_restarts_and_the_canary_comes_first(stage, admin):
     assert "the canary has no workload" in output
 
     stage.api.merge_patch(first, {"metadata": {"labels": labels}}).expect(200)
+    assert "warning" not in admin.run(f"{copy} --dry-run")
+    stage.api.merge_patch(ref(VERSION, "GlobalTenantResource", name), {"spec": {"rollout": {"interval": "0s"}}}).expect(200)
     assert "set interval, or minReadySeconds in each Deployment" in admin.run(f"{copy} --dry-run")
     stage.api.merge_patch(first, {"spec": {"minReadySeconds": 10}}).expect(200)
     assert "warning" not in admin.run(f"{copy} --label tier=1")

@@ -3,6 +3,7 @@
 import pytest
 
 from copyhold.apis.meta import REQUEST_RECONCILE, RESTART
+from copyhold.policy.rollout.advance import SETTLE
 from tests.support.api import eventually, ref
 from tests.support.rollouts import CANARY, later
 from tests.support.rotation import RESTARTER, WAIT, Rotation, restart_annotations, user_of
@@ -174,6 +175,8 @@ def test_a_failed_restart_stops_no_wave_and_is_repeated(stage):
     try:
         eventually(lambda: stage.api.as_user(RESTARTER).request("GET", "/apis/apps/v1/deployments").status == 403)
         fleet.rotate("1")
+        fleet.becomes("0:0 1:0")
+        later(manager, seconds=SETTLE)
         fleet.becomes("1:0 1:0")
         eventually(lambda: "apply deploy/manager/restarter.yaml" in condition(stage, fleet.parent))
         stage.ready(fleet.parent)
@@ -187,7 +190,7 @@ def test_a_failed_restart_stops_no_wave_and_is_repeated(stage):
 
 @pytest.mark.e2e
 def test_too_many_labelled_workloads_fail_only_in_their_namespace(stage, monkeypatch):
-    monkeypatch.setattr("copyhold.manager.reconcile.write.restarts.MOST_BYTES", 50_000)
+    monkeypatch.setattr("copyhold.manager.reconcile.write.workloads.MOST_BYTES", 50_000)
     stage.manager()
     fleet = Rotation(stage, 2)
     large = user_of("db", namespace=fleet.spaces[0], name="large")
@@ -243,7 +246,8 @@ def test_the_restarter_can_change_only_its_annotations_on_a_labelled_workload(st
         refused = [
             {"spec": {"minReadySeconds": 5}},
             {"metadata": {"labels": {RESTART: None}}},
-            {"metadata": {"annotations": {"other": "1"}}},
+            {"metadata": {"labels": {"copyhold.dev/protected": "true"}}},
+            {"metadata": {"annotations": {"restart.copyhold.dev/secret.db": "1"}}},
             {"metadata": {"finalizers": ["example.com/keep"]}},
             template(spec={"serviceAccountName": "other"}),
             template(metadata={"labels": {"other": "1"}}),
@@ -253,7 +257,8 @@ def test_the_restarter_can_change_only_its_annotations_on_a_labelled_workload(st
         eventually(lambda each=workload, patch=refused[0]: restarter.merge_patch(each, patch, dryRun="All").status == 403)
         for patch in refused:
             assert "a restart may change only" in restarter.merge_patch(workload, patch).expect(403).message
-        restarter.merge_patch(workload, allowed).expect(200)
+        of_admission = {"metadata": {"labels": {"example.com/cost": "1"}, "annotations": {"example.com/seen": "1"}}}
+        restarter.merge_patch(workload, allowed | of_admission).expect(200)
         stage.api.merge_patch(workload, {"metadata": {"labels": None}}).expect(200)
         restarter.merge_patch(workload, template(metadata={"annotations": {"restart.copyhold.dev/secret.db": "2"}})).expect(403)
         restarter.delete(workload).expect(403)

@@ -10,13 +10,13 @@ import uvloop
 
 from tests.support.api import ref
 from tests.support.controller import options
-from tests.support.faults import Once, kill_after
+from tests.support.faults import Once, kill_after, lose_answer
 from tests.support.lanes import FAULTS, blow, noting, one_after_the_other, side_by_side
 from tests.support.restarts import no_fault, player
 from tests.support.rollouts import CANARY
 from tests.support.rotation import WAIT, Rotation, restart_annotations, user_of
 from tests.support.seed import every, stride
-from tests.support.stage import VERSION, Stage
+from tests.support.stage import VERSION, Stage, group
 from tests.support.timeouts import scaled
 from tests.support.workloads import report
 
@@ -163,6 +163,40 @@ def test_a_revert_repairs_a_restart_that_a_killed_controller_has_not_recorded(st
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
         runner.run(side_by_side([lane]))
     story.check_annotations()
+
+
+@pytest.mark.e2e
+@pytest.mark.parametrize("fault", [kill_after, lose_answer], ids=["killed", "no response"])
+def test_a_generated_secret_restarts_its_users_although_its_write_is_not_recorded(stage, fault):
+    """The write makes the condition false, so it is not repeated."""
+    fleet = Rotation(stage, 1)
+    secret = ref("v1", "Secret", "db", fleet.spaces[0])
+    generated = ref("v1", "Secret", "db") | {"stringData": {"password": "1"}}
+    policy = {"restart": True, "protect": False, "condition": "object == null"}
+    selector = {"matchLabels": {"of": stage.mark}}
+    report(stage, fleet.spaces[0])
+    fleet.parent = stage.global_resource("app", group(generated, policy=policy), tenantSelector=selector)
+
+    def judge(call):
+        return fault if call.resource.plural == "secrets" and call.writes else None
+
+    def difference(state):
+        return "" if stage.api.get(secret).status == 200 and fleet.state() == state else f"not {state}"
+
+    def regenerate():
+        stage.ready(stage.edit(fleet.parent, resources=[group(generated | {"stringData": {"password": "2"}}, policy=policy)]))
+        stage.api.delete(secret).expect(200)
+
+    async def lane(renderer):
+        async with player(stage.access, stage.mark, options(stage.account), renderer, judge=judge) as playing:
+            await playing.begin()
+            await playing.until(partial(difference, "1:1"))
+            await asyncio.to_thread(regenerate)
+            await playing.until(partial(difference, "2:2"))
+        return 0
+
+    with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
+        runner.run(side_by_side([lane]))
 
 
 @pytest.mark.e2e

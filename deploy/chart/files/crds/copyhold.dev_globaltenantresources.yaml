@@ -1559,7 +1559,7 @@ spec:
                     type: string
                   waitingFor:
                     description: 'What a progressing rollout waits for: `Health`, `Interval`, `Status` (one that is newer
-                      than the apply), `Promotion`, or `Resume` after a pause.'
+                      than the apply, or a restart), `Promotion`, or `Resume` after a pause.'
                     type: string
                   promotion:
                     description: The value for the annotation `copyhold.dev/promote-rollout` that starts the waiting stage

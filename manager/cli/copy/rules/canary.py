@@ -15,6 +15,9 @@ from copyhold.policy.tenancy import NAME_LABEL
 
 GROUP = "canary"
 
+INTERVAL = "1m"
+"""How long the restarted Pods of a new canary must run without a crash."""
+
 
 def without_canaries(groups: Sequence[Manifest]) -> tuple[Manifest, tuple[str, ...]] | None:
     """The one group from which `with_canaries` makes these groups, and the canaries. None if there is no such group."""
@@ -35,6 +38,10 @@ def with_canaries(spec: Manifest, group: Manifest, earlier: Sequence[str], words
     canaries, names = edited(earlier, words), group.get("namespaceNames") or {}
     rollout = dict(spec.get("rollout") or {})
     if words:
+        if canaries and not earlier:
+            rollout.setdefault("interval", INTERVAL)
+        elif not canaries and rollout.get("interval") == INTERVAL:
+            del rollout["interval"]
         rollout["canary"] = label_selector(Selector((Requirement(NAME_LABEL, "In", tuple(canaries)),))) if canaries else None
         rollout = {name: value for name, value in rollout.items() if value is not None}
         spec = {name: value for name, value in (spec | {"rollout": rollout}).items() if value != {}}
