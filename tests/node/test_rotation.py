@@ -1,5 +1,6 @@
 """The rotation of a copied Secret restarts real Pods, and a bad password stops in the canary."""
 
+import shlex
 from base64 import b64decode
 from pathlib import Path
 
@@ -23,8 +24,15 @@ POD = """
 terminationGracePeriodSeconds: 1
 containers:
 - name: web
-  command: [sh, -c, 'echo $password; case $password in good*) httpd -p 8080;; esac; sleep 3600']
-  envFrom: [{secretRef: {name: db}}]
+  command:
+  - sh
+  - -c
+  - |
+    echo $user$password
+    case $password in good*) httpd -p 8080;; esac
+    case $password in *crashes) sleep 15; exit 3;; esac
+    sleep 3600
+  envFrom: [{secretRef: {name: db}}, {configMapRef: {name: user, optional: true}}]
   readinessProbe: {tcpSocket: {port: 8080}, periodSeconds: 1, timeoutSeconds: 10}
 """
 
@@ -100,13 +108,19 @@ def completes(cluster: Cluster, password: str) -> None:
     eventually(lambda: has_reason(cluster, "Succeeded"), timeout=40)
 
 
-def test_a_good_password_reaches_all_pods_and_bad_ones_stop_in_the_canary(cluster: Cluster, chart: Path, tmp_path: Path) -> None:
+def install(cluster: Cluster, chart: Path, *flags: str, **source: object) -> None:
+    """Copy the password to all teams, with restarts."""
     for name in ("platform", *KINDS):
-        cluster.api.create(ref("v1", "Namespace", name)).expect(201)
+        cluster.api.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": {"team": "a"}}}).expect(
+            201
+        )
     cluster.install(chart=chart)
-    cluster.api.create(SOURCE | {"stringData": {"password": "good-1"}}).expect(201)
-    copy = f"copy secret/db --namespace platform --name db --to team-* --restart --canary {CANARY} --yes"
-    cluster.copyhold(*copy.split())
+    cluster.api.create(SOURCE | {"stringData": {"password": "good-1"}, **source}).expect(201)
+    cluster.copyhold(*shlex.split("copy secret/db -n platform --name db --to team-* --restart --yes"), *flags)
+
+
+def test_a_good_password_reaches_all_pods_and_bad_ones_stop_in_the_canary(cluster: Cluster, chart: Path, tmp_path: Path) -> None:
+    install(cluster, chart, "--canary", CANARY)
     cluster.api.merge_patch(PARENT, {"spec": {"rollout": {"timeout": "20s", "interval": "0s"}}}).expect(200)
     deploy(cluster, tmp_path / "web", "1")
     completes(cluster, "good-1")
@@ -138,3 +152,56 @@ def test_a_good_password_reaches_all_pods_and_bad_ones_stop_in_the_canary(cluste
     assert status["updatedReplicas"] == status["readyReplicas"] == status["replicas"] == 1
     assert templates(cluster, SHOP, BLOG) == restarted[1:]
     assert cluster.restarts() == 0
+
+
+def test_a_late_crash_stops_in_the_canary_and_a_bad_password_after_an_empty_one(
+    cluster: Cluster, chart: Path, tmp_path: Path
+) -> None:
+    install(cluster, chart, "--canary", CANARY)
+    deploy(cluster, tmp_path / "web", "1")
+    completes(cluster, "good-1")
+
+    rotate(cluster, "good-but-crashes")
+    eventually(lambda: has_reason(cluster, "RolloutHalted", "has restarted (Error, exit code 3)"), timeout=60)
+    assert "kubectl logs web-" in " ".join(cluster.copyhold("status", "gtr/db", code=4).replace("|", "").split())
+    assert serves(cluster, "good-1", SHOP, BLOG)
+    cluster.api.merge_patch(PARENT, {"spec": {"rollout": {"timeout": "20s", "interval": "0s", "batchSize": 1}}}).expect(200)
+    rotate(cluster, "good-1")
+    completes(cluster, "good-1")
+
+    cluster.kubectl(f"scale deployment/web --replicas 0 --namespace {CANARY}")
+    rotate(cluster, "bad")
+    eventually(lambda: has_reason(cluster, "RolloutHalted", BLOG), timeout=90)
+    assert copy_in(cluster, SHOP) == "good-1"
+    assert serves(cluster, "good-1", SHOP)
+
+
+def test_one_restart_brings_the_data_of_an_immutable_source_and_of_another_parent(
+    cluster: Cluster, chart: Path, tmp_path: Path
+) -> None:
+    install(cluster, chart, immutable=True)
+    user = ref("v1", "ConfigMap", "user", "platform")
+    cluster.api.create(user | {"data": {"user": "old-"}}).expect(201)
+    cluster.copyhold(*shlex.split("copy configmap/user -n platform --to team-* --restart --yes"))
+    deploy(cluster, tmp_path / "web", "1")
+    completes(cluster, "old-good-1")
+    generations = [each["metadata"]["generation"] for each in workloads(cluster, *KINDS)]
+
+    cluster.api.delete(SOURCE).expect(200)
+    cluster.api.create(SOURCE | {"stringData": {"password": "good-2"}, "immutable": True}).expect(201)
+    cluster.api.merge_patch(user, {"data": {"user": "new-"}}).expect(200)
+    completes(cluster, "new-good-2")
+    eventually(lambda: "restart" not in cluster.kubectl("get gtr --output jsonpath={.items[*].status.summary}"))
+    assert [each["metadata"]["generation"] - 1 for each in workloads(cluster, *KINDS)] == generations
+
+
+def test_the_pods_of_a_namespace_that_moves_to_another_team_get_its_token(cluster: Cluster, chart: Path, tmp_path: Path) -> None:
+    install(cluster, chart, "--selector", "team=a")
+    cluster.api.create(ref("v1", "Secret", "other", "platform") | {"stringData": {"password": "good-2"}}).expect(201)
+    cluster.copyhold(*shlex.split("copy secret/other -n platform --as db --to team-* --selector team=b --restart --yes"))
+    deploy(cluster, tmp_path / "web", "1")
+    completes(cluster, "good-1")
+
+    cluster.kubectl(f"label namespace {SHOP} team=b --overwrite")
+    eventually(lambda: serves(cluster, "good-2", SHOP), timeout=60)
+    assert serves(cluster, "good-1", CANARY, BLOG)
