@@ -13,6 +13,7 @@ from copyhold.apis.copyhold.globaltenantresource import KIND as GLOBAL
 from copyhold.apis.kind import EVERY, Parent, kinds
 from copyhold.manager.controller.controller import Controller
 from copyhold.manager.permits.controller import leftovers
+from copyhold.manager.permits.controller.template_status import PermitTemplateLoop
 from copyhold.policy.plan.exception_hooks import exception_hooks_of
 from tests.realserver.access import Access
 from tests.support import templates
@@ -37,6 +38,7 @@ def test_the_path_of_a_native_target_enters_neither_permits_nor_template_operato
     """Trace the controller's thread from the parent's first event to its deletion, with permits and all API groups enabled."""
     for period in ("TICK", "FIRST_LIST"):  # these timers run in the same thread, whatever the target does
         monkeypatch.setattr(leftovers, period, 3600.0)
+    monkeypatch.setattr(PermitTemplateLoop, "role_changed", lambda *_: None)  # the stage's own bindings cause these events
     tenant = stage.tenant(plan=stage.mark)
     target = config_map("hello", namespace=stage.namespace("a", tenant))
     running = stage.manager(permits=True)
