@@ -126,6 +126,10 @@ def cordoned_revocation(site: Site) -> None:
     site.place.change(site.parent(group(binding("alice", "bob"))), cordoned=True, resources=[group(binding("alice"))])
 
 
+def missing_restarter(site: Site) -> None:
+    site.parent(group(config_map("settings"), policy={"restart": True}))
+
+
 def deleted_service_account(site: Site) -> None:
     place, parent = site.place, site.parent(group(config_map("settings")))
     runner = place.api.with_token(place.server.access.account_token(place.home, RUNNER, seconds=600))
@@ -170,6 +174,7 @@ FAILURES = {
     refused_target: [NOT_READY],
     unconfirmed_deletion: ["CopyholdRemovalsHeld", NOT_READY],
     cordoned_revocation: ["CopyholdRevocationPending", NOT_READY],
+    missing_restarter: ["CopyholdRestartPending"],
     deleted_service_account: ["CopyholdTargetsLeftBehind"],
     unusable_template: ["CopyholdPermitTemplateNotReady"],
     blocked_revocation: ["CopyholdAccessOverdue", NOT_READY],
