@@ -24,11 +24,13 @@ from copyhold.manager.cli.shared.terminal import say
 from copyhold.manager.cli.up.dashboard import ActivityLine, Watcher, board, rows
 from copyhold.manager.client.examples.capsule import admitted, with_tenants_first
 from copyhold.manager.client.examples.example import Setup
+from copyhold.manager.client.examples.roles import restarter_roles
 from copyhold.manager.client.installer import install
 from copyhold.manager.dryrun.folder import declared_kinds, is_crd
 from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.kube.dynamic import DynamicClient, with_retries
 from copyhold.manager.kube.published_settings import reader_roles
+from copyhold.manager.kube.resources import RBAC_RESOURCES
 from copyhold.manager.permits.controller import events
 from copyhold.manager.permits.controller.context import PermitObserver
 from copyhold.manager.reconcile.context import Observer
@@ -37,6 +39,7 @@ from copyhold.manager.telemetry.events import EventType, Notice, Recorder
 from copyhold.manager.telemetry.metrics import Metrics
 from copyhold.manager.transport.client import Client
 from copyhold.manager.transport.endpoint import Endpoint
+from copyhold.policy.restart.workloads import RESTARTER
 from copyhold.policy.settings import ControllerSettings
 from copyhold.policy.ssa.payload import LAST_APPLIED
 from copyhold.policy.tenancy import TenantSource
@@ -81,7 +84,9 @@ async def live(
         view = _View(lambda: f"{head}\n{console_line()}".strip())
         recorder = Recorder(cluster, Metrics(), instance=socket.gethostname())
         webhook = LocalWebhook(namespace, observer=PermitObserver(_transition_callback(view.watcher, recorder)))
-        for manifest in (*webhook.home, *reader_roles(namespace)):
+        # As an upgrade of the chart does, update the restarter of a stored cluster that has one.
+        has_restarter = await cluster.get(RBAC_RESOURCES["ClusterRole"], "", RESTARTER, metadata=True) is not None
+        for manifest in (*webhook.home, *reader_roles(namespace), *(restarter_roles(namespace) if has_restarter else ())):
             await DynamicClient(cluster).apply(manifest, manager=MANAGER, force=True)
         publisher = Publisher(cluster, namespace, settings_of(settings))
         await publisher.attempt()  # before the announcement, after which a user may run a command

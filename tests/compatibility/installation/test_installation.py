@@ -12,6 +12,7 @@ from tests.compatibility.recordings import RELEASES
 from tests.support.api import eventually, ref
 from tests.support.ownership import holders
 from tests.support.rbac import allowed
+from tests.support.rotation import install_restarter
 from tests.support.scenario.upgrade import upgrade
 
 ARCHIVES = [path for release in RELEASES for name in ("installation", "unguarded") for path in release.glob(f"{name}.tar.xz")]
@@ -57,6 +58,7 @@ def test_the_permit_of_the_offer_ends_and_the_permit_without_an_end_stays(upgrad
 
 def test_the_rotation_waits_for_its_canary_and_then_restarts_the_rest_once(upgraded):
     api = upgraded.api
+    install_restarter(api)  # the chart, kustomize and `copyhold up` update its role
 
     def state():
         spaces = (CANARY, REST)

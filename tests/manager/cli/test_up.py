@@ -231,6 +231,8 @@ def test_state_in_the_data_folder_survives_a_restart(start: Callable[..., Up], t
     tenant = ref("v1", "ConfigMap", "tenant", "solar-dev")
     with up.api() as api:
         before = api.get(tenant).expect(200).body
+        restarter = api.get(ref("rbac.authorization.k8s.io/v1", "ClusterRole", "copyhold-restarter")).expect(200).body
+        api.merge_patch(restarter, {"rules": restarter["rules"][:1]}).expect(200)  # as in the folder of release 0.7.0
     assert up.end() == 0
     assert up.kubeconfig.read_text() == config  # valid again after a restart on the same port
     port = re.search(r"https://127\.0\.0\.1:(\d+)", config)
@@ -240,6 +242,7 @@ def test_state_in_the_data_folder_survives_a_restart(start: Callable[..., Up], t
     assert again.kubeconfig.read_text() == config
     with again.api() as api:
         assert api.get(tenant).expect(200).body == before
+        assert api.get(restarter).expect(200).body["rules"] == restarter["rules"]
     assert again.end() == 0
 
 
