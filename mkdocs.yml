@@ -33,6 +33,7 @@ nav:
       - guides/baseline.md
       - guides/rollouts.md
       - guides/restart.md
+      - guides/rotate.md
       - guides/emergency-access.md
       - guides/exceptions.md
       - guides/audit.md

@@ -40,6 +40,8 @@ SHARED_PREFIX = f"shared-fields.{GROUP}/"
 """These two are only read: releases 0.4.0 and 0.5.0 listed in them the fields that end with a permit."""
 LINEAGE_PREFIX = f"lineage.{GROUP}/"
 """Digests of the queries and sources from which the target descends."""
+ROTATION_PREFIX = f"rotation.{GROUP}/"
+"""On a generated Secret, its `Stamp`: the last request of `copyhold rotate`, and where its previous version is."""
 LOCAL_PREFIX = f"local.{GROUP}/"
 """`true` if the permit has a local template."""
 
@@ -60,6 +62,7 @@ REQUEST_RECONCILE = f"{GROUP}/reconcile-requested-at"
 RESUME_ROLLOUT = f"{GROUP}/resume-rollout"
 PAUSE_ROLLOUT = f"{GROUP}/pause-rollout"
 PROMOTE_ROLLOUT = f"{GROUP}/promote-rollout"
+ROTATE = f"{GROUP}/rotate"
 RESTART = f"{GROUP}/restart"  # the label with which a workload accepts restarts
 RESTART_PREFIX = f"restart.{GROUP}/"  # the annotations of its Pod template
 RESTART_MANAGER = "copyhold-restart"  # their field manager; admission would take `copyhold.dev/...` for a parent

@@ -270,6 +270,17 @@ class KeptBehaviour(Ruled):
     """The behaviour also ends when the generation of the instance's Template differs from this."""
 
 
+class RotationEntry(Ruled):
+    """One request of `copyhold rotate`."""
+
+    request: str | None = None
+    """The value of the annotation `copyhold.dev/rotate`: the UID of this object, a number, the action and the Secret."""
+    phase: str | None = None
+    """`Running`, `Complete`, or `Replaced` by a later request for the same Secrets."""
+    changed: int | None = None
+    """The number of Secrets whose data a complete request has changed."""
+
+
 class Versioned(Ruled):
     """A status with a format number. Unknown fields are preserved, so that Copyhold can convert an older format."""
 
@@ -306,6 +317,8 @@ class ResourceStatus(InventoryStatus, Versioned):
     """The UIDs of the other resources that are expected to take over targets with the reason `HandoverPending`."""
     render_failures: tuple[RenderFailure, ...] | None = None
     """The namespaces or Tenants that failed to render, by cause. It lists up to 20 causes and 1000 names."""
+    rotations: tuple[RotationEntry, ...] | None = None
+    """The running requests of `copyhold rotate`, and the last ten that have ended. The newest is last."""
     rollout: RolloutStatus | None = None
     """The progress of the latest rollout, if `spec.rollout` is set. With scope `Tenant`, it counts and lists Tenants."""
 

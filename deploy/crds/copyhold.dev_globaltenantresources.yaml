@@ -1517,6 +1517,24 @@ spec:
                       type: array
                       items:
                         type: string
+              rotations:
+                description: The running requests of `copyhold rotate`, and the last ten that have ended. The newest is last.
+                type: array
+                items:
+                  description: One request of `copyhold rotate`.
+                  type: object
+                  properties:
+                    request:
+                      description: 'The value of the annotation `copyhold.dev/rotate`: the UID of this object, a number, the
+                        action and the Secret.'
+                      type: string
+                    phase:
+                      description: '`Running`, `Complete`, or `Replaced` by a later request for the same Secrets.'
+                      type: string
+                    changed:
+                      description: The number of Secrets whose data a complete request has changed.
+                      type: integer
+                      format: int64
               rollout:
                 description: The progress of the latest rollout, if `spec.rollout` is set. With scope `Tenant`, it counts
                   and lists Tenants.

@@ -39,10 +39,12 @@ async def sweeping(
     cache: Cache,
     elector: Elector,
     permits: Permits | None,
+    sweep_versions: Callable[[], Awaitable[None]],
     sweep_optional: Sweep | None = None,
 ) -> None:
     """Clean up after deleted parents, until cancelled. Only one replica does this.
 
+    `sweep_versions` deletes the ended versions of generated Secrets.
     `sweep_optional` deletes what the optional API groups have stored.
     """
 
@@ -54,6 +56,7 @@ async def sweeping(
             cleared += await sweep_optional(cache.living)
         if cleared:
             log.info("unlocked the targets of deleted parents", objects=cleared)
+        await sweep_versions()
 
     await _repeat_on_one_replica(clean_up, SWEEP_PERIOD, elector, "sweep not finished")
 

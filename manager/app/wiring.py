@@ -16,6 +16,7 @@ from copyhold.manager.controller.generated_roles import GeneratedRoleLoop
 from copyhold.manager.controller.status_loop import StatusLoop
 from copyhold.manager.controller.tenant_status import TenantStatusLoop
 from copyhold.manager.controller.triggers import Listeners
+from copyhold.manager.controller.version_sweep import sweep_versions
 from copyhold.manager.election.elector import Elector, NoElection, ShardedElection
 from copyhold.manager.kube.interfaces import Cluster
 from copyhold.manager.permits.controller.context import Permits
@@ -59,8 +60,12 @@ class WiredController(Controller):
         reconcilers: dict[Kind, Reconciler] = {kind: ResourceReconciler() for kind in parents() if not kind.traits.temporary}
         optional = optional_groups(settings).controller_parts(*common, lambda: self.scheduler.plan_context(), observer, charts)
         reconcilers |= optional.reconcilers
+
+        async def sweep_saved() -> None:
+            await sweep_versions(cluster, cache, settings.namespace, now())
+
         tasks: list[Callable[[], Coroutine[Any, Any, None]]] = [
-            lambda: sweeping(cluster, self.index, cache, elector, permits, optional.sweep)
+            lambda: sweeping(cluster, self.index, cache, elector, permits, sweep_saved, optional.sweep)
         ]
         self._roles = GeneratedRoleLoop(*common, lambda uid: self.queue.add(uid, {NO_UNIT}))
         listeners = optional.listeners | Listeners(parent_or_template_changed=self._roles.grantee_changed)

@@ -24,6 +24,7 @@ from copyhold.manager.cli.reconcile.command import reconcile
 from copyhold.manager.cli.release.command import release
 from copyhold.manager.cli.render.command import render
 from copyhold.manager.cli.rollout.command import rollout
+from copyhold.manager.cli.rotate.command import rotate
 from copyhold.manager.cli.run.command import run
 from copyhold.manager.cli.schemas import schemas
 from copyhold.manager.cli.shared.group import Commands
@@ -90,6 +91,7 @@ for command in (
     release,
     render,
     rollout,
+    rotate,
     run,
     schemas,
     status,

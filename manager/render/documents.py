@@ -5,7 +5,7 @@ from dataclasses import field
 from typing import Any
 
 from copyhold.apis.intent import Group, OnMissingKey, WriteOptions
-from copyhold.apis.meta import REQUEST_RECONCILE, Manifest
+from copyhold.apis.meta import REQUEST_RECONCILE, ROTATE, Manifest
 from copyhold.apis.values import value_class
 from copyhold.manager.render.output import RenderedText
 from copyhold.policy.copies import copy_of as copy_of
@@ -128,7 +128,7 @@ class Documents(list[Document]):
 
 
 def visible(manifest: Manifest, *, status: bool = False) -> Manifest:
-    """Return the object as templates see it, without managedFields, resourceVersion, a reconcile request and by default status.
+    """Return the object as templates see it, without managedFields, resourceVersion, a user's requests and by default status.
 
     These fields change often, and must not cause a new render.
     """
@@ -137,8 +137,8 @@ def visible(manifest: Manifest, *, status: bool = False) -> Manifest:
     if isinstance(metadata, dict):
         seen["metadata"] = {key: value for key, value in metadata.items() if key not in ("managedFields", "resourceVersion")}
         annotations = metadata.get("annotations")
-        if isinstance(annotations, dict) and REQUEST_RECONCILE in annotations:
+        if isinstance(annotations, dict) and (REQUEST_RECONCILE in annotations or ROTATE in annotations):
             del seen["metadata"]["annotations"]
-            if others := {key: value for key, value in annotations.items() if key != REQUEST_RECONCILE}:
+            if others := {key: value for key, value in annotations.items() if key not in (REQUEST_RECONCILE, ROTATE)}:
                 seen["metadata"]["annotations"] = others
     return seen

@@ -17,6 +17,7 @@ from copyhold.policy.rollout.advance import wave_deadline
 from copyhold.policy.rollout.progress import Phase, Progress, Requests, WaitingFor
 from copyhold.policy.rollout.steering import command, obstacle
 from copyhold.policy.rollout.workloads import pod_hint
+from copyhold.policy.rotation.commands import undo_commands
 
 
 def rollout_findings(parent: Parent, targets: ListedTargets, now: datetime) -> Iterator[Finding]:
@@ -32,7 +33,8 @@ def rollout_findings(parent: Parent, targets: ListedTargets, now: datetime) -> I
 
     if progress.phase is Phase.HALTED:
         places = targets.places(units=progress.health.unaccepted | progress.pending)
-        halt = of_condition(parent, ready, Urgency.FAILED, f"copyhold explain {parent.argument}", places)
+        next_step = next(iter(undo_commands(parent, ())), f"copyhold explain {parent.argument}")
+        halt = of_condition(parent, ready, Urgency.FAILED, next_step, places)
         halt = replace(halt, failures=failures_in(parent.status))
         yield replace(halt, reason=Reason.ROLLOUT_HALTED, action=Action.RESUME, action_command=command("resume", parent) + only)
     elif Requests.of(parent.annotations).paused:

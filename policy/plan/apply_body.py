@@ -59,7 +59,7 @@ def to_apply(decision: Decision, owner: Owner, *, pinned: bool) -> Manifest:
 
 def _depends_on_version(decision: Decision, desired: Desired, owner: Owner) -> bool:
     """Whether the apply must fail if the object has changed since the plan."""
-    if desired.policy.condition:
+    if desired.policy.condition or desired.rotation:
         return True
     # A restore may overwrite a rebuilt managedFields entry before the apply arrives.
     if decision.may_be_restored:

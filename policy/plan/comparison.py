@@ -28,6 +28,8 @@ def compare(item: Item, desired: Desired, live: Live, owner: Owner, *, created: 
         return Reason.CHANGED
     if record.payload != desired.digest or record.uid != live.uid:
         return Reason.CHANGED
+    if desired.rotation and desired.rotation.due:  # the write must stamp the request, even if the rendering is the same
+        return Reason.CHANGED
 
     # 2. Has another client changed it? A parent without `repair` ignores that.
     repairs = desired.write_options.repair

@@ -59,6 +59,8 @@ class Findings:
         self._maybe_withdrawn: list[Record] = []  # the targets that this revision may have withdrawn
         self._withdrawn_earlier: list[Record] = []  # the targets that an earlier revision has withdrawn
         self._shared: set[Key] = set()  # the targets that several units render
+        self._rotations: dict[str, set[int]] = defaultdict(set)  # by group: the requests of `copyhold rotate` in waves
+        self._delayed_rotations: set[str] = set()  # the groups in which a false condition delays such a request
         self.problems: list[tuple[str, str]] = []  # `SurveyedBatch.problems` of all batches
 
         # What `update` keeps up to date.
@@ -101,6 +103,11 @@ class Findings:
 
         if unit == SHARED:
             self._shared.add(decision.key)
+        if (rotation := desired.rotation) and rotation.in_waves:
+            for group in desired.groups:
+                self._rotations[group.path].add(rotation.in_waves)
+                if rotation.due and not rotation.skips_waves and decision.item.condition is False:
+                    self._delayed_rotations.add(group.path)
         if is_change(decision):
             has_health_check = record is not None and needs_check(desired, replace(record, reason=Reason.SUCCEEDED))
             may_revert = self.fleet.spec.revert is Pace.IMMEDIATE and decision.reason != Reason.CONDITION_NOT_MET
@@ -134,7 +141,12 @@ class Findings:
             path: digest_of(digest_input(group) | {"name": "", "policy": stated_fields(group.policy)})
             for path, group in self._specs.items()
         }
-        self._digest = digest_of([parent, account, sorted(set().union(*sources.values()))])
+        # A request to rotate counts as an edit of its group. So does the opening of a time window that has delayed it, or all
+        # remaining units would then get it at once. Without a request, the stored digests stay valid.
+        for path in specs.keys() & self._rotations.keys():
+            specs[path] = digest_of([specs[path], sorted(self._rotations[path]), path in self._delayed_rotations])
+        rotating = sorted(specs[path] for path in specs.keys() & self._rotations.keys())
+        self._digest = digest_of([parent, account, sorted(set().union(*sources.values())), *rotating])
         self._declared = digest_of([common, sorted(specs.values())])
         for path, group in self._specs.items():
             inputs = [parent if _may_read_parent(group) else "", sorted(sources.get(path, ()))]

@@ -27,6 +27,8 @@ def with_cause(before: Progress, after: Progress, sources: Mapping[str, str], ge
     """Add an entry if `after` has another change than `before`. `sources` has the digests of the shared sources by name."""
     versions = {name: f"{digest_of(name)[:8]}/{sources[name][:8]}" for name in sorted(sources)[:MAX_SOURCES]}
     after = replace(after, digests=replace(after.digests, sources=frozenset(versions.values())))
+    if before.phase is Phase.COMPLETE and after.phase is not Phase.COMPLETE:
+        after = replace(after, digests=replace(after.digests, began=digest_of([before.digests.began, after.digests.revision])))
     if after.phase is Phase.COMPLETE or after.digests.rendered == before.digests.rendered:
         return after
 

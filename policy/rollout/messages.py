@@ -4,7 +4,7 @@ A *wave* is a set of units that get a change together, and a *stage* is a group 
 a rollout to start a manual stage or to skip a wait, and *resumes* it after a pause, or after failures have *halted* it.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from copyhold.apis.kind import Parent
 from copyhold.apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT, RESUME_ROLLOUT
@@ -70,14 +70,17 @@ def user_step(progress: Progress, parent: Parent) -> list[str]:
     return []
 
 
-def halt_remedy(progress: Progress) -> str:
+def halt_remedy(progress: Progress, undo: Sequence[str] = ()) -> str:
     """The other changes that wait, and how to end the halt."""
-    notes, remedy = halt_parts(progress, f"continue with the annotation {RESUME_ROLLOUT}={progress.resume_token}")
+    notes, remedy = halt_parts(progress, f"continue with the annotation {RESUME_ROLLOUT}={progress.resume_token}", undo)
     return "; ".join([*notes, remedy])
 
 
-def halt_parts(progress: Progress, how_to_resume: str) -> tuple[list[str], str]:
-    """The notes and the remedy of `halt_remedy`. Each client has its own words for `how_to_resume`."""
+def halt_parts(progress: Progress, how_to_resume: str, undo: Sequence[str] = ()) -> tuple[list[str], str]:
+    """The notes and the remedy of `halt_remedy`. Each client has its own words for `how_to_resume`.
+
+    `undo` has the commands that restore the generated Secrets of the failed change, which no revert brings back.
+    """
     notes = []
     if joined := sorted(progress.backlog.joined):
         notes.append(f"{some(joined)} joined during the halt and did not get the failed targets")
@@ -85,6 +88,9 @@ def halt_parts(progress: Progress, how_to_resume: str) -> tuple[list[str], str]:
         notes.append(f"other changes wait too ({some(others, MAX_NAMES)}), unless their group has policy.rollout: Immediate")
     if progress.health.unaccepted <= progress.health.forbidden:
         return notes, "the rollout continues when this cause is removed"  # a missing permission, or a full quota
+    if undo:
+        commands = " and ".join(f"`{each}`" for each in undo)
+        return notes, f"restore the previous values with {commands} and revert any edit that has caused them, or {how_to_resume}"
     return notes, f"correct or revert the change, or {how_to_resume}"
 
 

@@ -163,6 +163,11 @@ class Progress:
         return self.summary.total
 
     @property
+    def unfinished_id(self) -> str:
+        """An ID that stays the same until the rollout is complete, whatever changes arrive. Empty if it is complete."""
+        return "" if self.phase is Phase.COMPLETE else self.digests.began or "upgraded"
+
+    @property
     def is_fully_promoted(self) -> bool:
         """Whether all waiting units get the change at once."""
         return EVERY_STAGE in self.handled.promoted_stages

@@ -98,6 +98,8 @@ class Digests:
     """A digest of the generation and the shared sources that are rolled out."""
     rendered: str = ""
     """The `revision` that last changed what is rolled out. A promotion is valid only for it."""
+    began: str = ""
+    """The ID of the rollout. Later changes keep it until the rollout is complete."""
     declared: str = ""
     """A digest of the scope, the ServiceAccount and the groups that follow the waves."""
     changing: frozenset[str] = frozenset()

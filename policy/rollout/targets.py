@@ -33,6 +33,8 @@ def is_change(decision: Decision) -> bool:
     record = decision.item.record
     if desired is None:
         return False
+    if desired.rotation and desired.rotation.skips_waves:
+        return desired.rotation.hides_change
     was_attempted = record is not None and record.change is not None and record.change.payload == desired.digest
     if was_attempted:
         return False
@@ -106,7 +108,9 @@ class Waiting:
         if not self._unit_waits(decision.source.unit) and not self._waits_for_halt(decision):
             return False
         if item.desired is not None:
-            return not decision.skips_wave and self._apply_waits(item.desired, item.record) and is_change(decision)
+            is_requested = item.desired.rotation is not None and item.desired.rotation.skips_waves
+            skips_wave = decision.skips_wave or is_requested
+            return not skips_wave and self._apply_waits(item.desired, item.record) and is_change(decision)
         if item.record is None or decision.verb not in PRUNES:
             return False
         return self._removal_waits(item.record, skips_wave=decision.skips_wave)

@@ -25,6 +25,7 @@ from copyhold.apis.meta import (
     OVERRIDDEN_PREFIX,
     PARENT_PREFIX,
     PROTECTED,
+    ROTATION_PREFIX,
     SHARED_PREFIX,
     TAKEN_FROM,
     TARGET_PREFIX,
@@ -33,6 +34,7 @@ from copyhold.apis.meta import (
     Ref,
 )
 from copyhold.apis.record import SHARED_SOURCES, Sharers
+from copyhold.apis.rotation import NO_STAMP, Rotation
 from copyhold.apis.values import value_class
 from copyhold.policy.kube.cluster_objects import belongs_to_cluster
 from copyhold.policy.kube.contents import STORAGE_KINDS, is_generated, is_stateless
@@ -71,6 +73,7 @@ ANNOTATION_PREFIXES = (
     SHARED_PREFIX,
     LINEAGE_PREFIX,
     LOCAL_PREFIX,
+    ROTATION_PREFIX,
 )
 _PREFIXES = LABEL_PREFIXES + ANNOTATION_PREFIXES
 
@@ -121,6 +124,7 @@ class Desired:
     scope: str = ""  # `Record.scope`
     templated: bool = False  # `Record.templated`
     selected: bool = False  # `Record.selected`
+    rotation: Rotation | None = None  # only for a generated Secret of a TenantResource or GlobalTenantResource
 
     @property
     def part(self) -> str:
@@ -286,6 +290,8 @@ def marks(
         annotations[f"{LOCAL_PREFIX}{parent}"] = "true"
     if desired.lineage.direct:
         annotations[f"{LINEAGE_PREFIX}{parent}"] = format_lineage(desired.lineage)
+    if desired.rotation and desired.rotation.stamp != NO_STAMP:
+        annotations[f"{ROTATION_PREFIX}{parent}"] = str(desired.rotation.stamp)
     if desired.until:
         annotations[f"{ACTIVE_UNTIL_PREFIX}{parent}"] = desired.until
     if desired.policy.protect:
@@ -332,7 +338,8 @@ def marks_only(desired: Desired, parent: str, account: str, *, created: bool, ui
     """The payload that applies only Copyhold's labels and annotations, and no content."""
     metadata = {"name": desired.ref.name} | ({"namespace": desired.ref.namespace} if desired.ref.namespace else {})
     bare = {"apiVersion": desired.ref.api_version, "kind": desired.ref.kind, "metadata": metadata}
-    return payload(replace(desired, manifest=bare, write_options=PLAIN), parent, account, created=created, uid=uid, title=title)
+    without_content = replace(desired, manifest=bare, write_options=PLAIN, rotation=None)
+    return payload(without_content, parent, account, created=created, uid=uid, title=title)
 
 
 def identity_only(ref: Ref, uid: str, version: str) -> Manifest:

@@ -178,9 +178,12 @@ class _Runner:
             in_process(wiring, begun=lambda cache: _set_cache(elector, cache))
         )
         self.checker = ExampleChecker(self.client, self.example.makes())
-        for role in (*self.example.setup.roles, *(restarter_roles(namespace) if self.example.restarts else ())):
-            if not await self._exists(Ref.of(role)):
-                await self._put(role)
+        needed = [*self.example.setup.roles, *(restarter_roles(namespace) if self.example.restarts else ())]
+        if self.example.saves_versions:
+            needed.append({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}})
+        for manifest in needed:
+            if not await self._exists(Ref.of(manifest)):
+                await self._put(manifest)
         setup = await with_tenants_first(self.client, self.example.setup) if self.capsule else self.example.setup
         for manifest in setup.cluster:
             await self._put(manifest)

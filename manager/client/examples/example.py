@@ -108,8 +108,16 @@ class Example:
     @property
     def restarts(self) -> bool:
         """Whether a parent of the example has `policy.restart`."""
+        return self._has_policy("restart")
+
+    @property
+    def saves_versions(self) -> bool:
+        """Whether a parent of the example has `policy.condition`, so that the controller may save a generated Secret."""
+        return self._has_policy("condition")
+
+    def _has_policy(self, name: str) -> bool:
         specs = (each.get("spec") for each in self._manifests() if each["kind"].endswith("TenantResource"))
-        return any(at(group, ("policy", "restart")) for spec in specs for group in at(spec, ("resources",)) or ())
+        return any(at(group, ("policy", name)) for spec in specs for group in at(spec, ("resources",)) or ())
 
     @property
     def permits(self) -> bool:

@@ -33,6 +33,8 @@ from copyhold.policy.read.denials import rbac_argument
 from copyhold.policy.record_index import RecordIndex
 from copyhold.policy.render.chart_hooks import orphaning_hooks
 from copyhold.policy.render.producers.sharers import with_failed_sharers
+from copyhold.policy.rotation.requests import running
+from copyhold.policy.rotation.targets import as_undo, is_generated_secret, is_rotating, with_rotation
 from copyhold.policy.ssa.ownership import Live, observe
 from copyhold.policy.ssa.payload import Desired
 from copyhold.policy.tenancy import terminating
@@ -115,11 +117,19 @@ async def _desired_items(
     observed: Mapping[Key, Live | None],
 ) -> list[Item]:
     """One item for each desired target. Conditions are evaluated in one batch, on objects read as the ServiceAccount."""
-    # A condition needs the whole object, so its metadata need not be read again.
+    # A condition needs the whole object, so its metadata need not be read again. So does saving a generated Secret.
     conditional = [target for target in desired if target.policy.condition]
-    found = await gathered(_read_for_condition(live_reader, target) for target in conditional)
-    bodies = dict(zip((target.key for target in conditional), found, strict=True))
+    secrets = [target for target in desired if target.ref.kind == "Secret"] if parent.traits.is_resource else []
+    generated = [target for target in secrets if is_generated_secret(target, records.get(target.key))]
+    whole = conditional + [target for target in generated if not target.policy.condition]
+    found = await gathered(_read_for_condition(live_reader, target) for target in whole)
+    bodies = dict(zip((target.key for target in whole), found, strict=True))
     conditions = await _evaluate_conditions(plan_ctx, conditional, bodies, request.now)
+    conditions |= {key: body for key, body in bodies.items() if isinstance(body, Problem)}
+    if generated:
+        rotated, requested = await _with_requests(plan_ctx, parent, generated, bodies, conditions, request.now)
+        desired = [rotated.get(target.key, target) for target in desired]
+        conditions |= requested
     already_read = {key: observe(body) if isinstance(body, dict) else None async for key, body in paced(bodies.items())}
     already_read.update(observed)
 
@@ -152,6 +162,33 @@ async def _desired_items(
         for target in to_read
     )
     return [*from_index.values(), *read]
+
+
+async def _with_requests(
+    plan_ctx: PlanContext,
+    parent: Parent,
+    generated: Sequence[Desired],
+    bodies: Mapping[Key, Manifest | Problem | None],
+    conditions: Mapping[Key, bool | Problem],
+    now: datetime,
+) -> tuple[dict[Key, Desired], dict[Key, bool | Problem]]:
+    """The generated Secrets with the requests of `copyhold rotate`, and the conditions that those requests override."""
+    requests = running(parent)
+    targets: dict[Key, Desired] = {}
+    overridden: dict[Key, bool | Problem] = {}
+    rotating = []
+    async for rendered in paced(generated):
+        key = rendered.key
+        body = bodies[key]
+        target = with_rotation(rendered, None if isinstance(body, Problem) else body, parent.manager, requests)
+        if isinstance(body, dict) and target.rotation and target.rotation.undo:
+            target = as_undo(target, body, parent.manager, hides_change=conditions[key] is True)
+            overridden[key] = True
+        elif isinstance(body, dict) and is_rotating(target) and conditions[key] is not True:
+            rotating.append(target)
+        targets[key] = target
+    as_absent = dict.fromkeys((target.key for target in rotating), None)
+    return targets, overridden | await _evaluate_conditions(plan_ctx, rotating, as_absent, now)
 
 
 async def _evaluate_conditions(

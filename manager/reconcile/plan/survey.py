@@ -39,6 +39,7 @@ from copyhold.policy.rollout.items import (
 from copyhold.policy.rollout.readiness import is_broken, is_refused, lacks_manifest
 from copyhold.policy.rollout.sections import Items
 from copyhold.policy.rollout.targets import is_withdrawn_by_item
+from copyhold.policy.rotation.requests import running
 from copyhold.policy.ssa.payload import digest_of
 from copyhold.policy.tenancy import served_labels
 
@@ -92,7 +93,9 @@ class Survey(Findings):
         The inputs are the parent and its sources. A plan from changed inputs would bypass the waves.
         """
         annotations = {key: value for key, value in parent.annotations.items() if not key.startswith(f"{GROUP}/")}
-        found: dict[Source | None, str] = {_PARENT: digest_of([parent.uid, parent.generation, parent.labels, annotations])}
+        rotations = [request.number for request in running(parent) if request.follows_waves]
+        own = digest_of([parent.uid, parent.generation, parent.labels, annotations, *rotations])
+        found: dict[Source | None, str] = {_PARENT: own}
         for source in proposal.readers:
             try:
                 found[source] = digest_of([visible(item, status=not source.ignores_status) for item in await reads[source]])

@@ -37,6 +37,7 @@ from copyhold.policy.report.failure_parts import (
 from copyhold.policy.rollout.messages import halt_parts, position
 from copyhold.policy.rollout.progress import Phase, Progress
 from copyhold.policy.rollout.workloads import pod_remedy
+from copyhold.policy.rotation.commands import undo_commands
 from copyhold.policy.wording.causes import with_place
 from copyhold.policy.wording.lists import counted, some
 
@@ -97,7 +98,8 @@ def _of_confirmations(facts: StatusInput) -> Iterator[Failure]:
 def _of_halt(facts: StatusInput, rollout: Progress) -> Failure:
     units = sorted(rollout.health.unaccepted)
     where = f"{'in ' if rollout.position.wave else ''}{position(rollout, facts.parent)}"
-    notes, remedy = halt_parts(rollout, "resume the rollout")
+    undo = undo_commands(facts.parent, halted_part(facts, rollout).records.values())
+    notes, remedy = halt_parts(rollout, "resume the rollout", undo)
     cause = "; ".join([f"{counted(len(units), facts.noun)} failed ({some(units, MAX_FAILED_UNITS)})", *notes])
     return Failure(f"The rollout has halted {where}", "", cause, remedy)
 

@@ -27,6 +27,7 @@ from copyhold.policy.report.failure_parts import NEED_CONFIRMATION
 from copyhold.policy.rollout.messages import halt_remedy, next_step, position, user_step
 from copyhold.policy.rollout.progress import Phase, Progress
 from copyhold.policy.rollout.workloads import pod_hint
+from copyhold.policy.rotation.commands import undo_commands
 from copyhold.policy.state.values import REASONS
 from copyhold.policy.wording.causes import target_causes
 from copyhold.policy.wording.lists import counted, some
@@ -122,7 +123,8 @@ def _halted_message(status_input: StatusInput, rollout: Progress) -> str:
         causes = "the targets have recovered since" if in_scope else f"not every failed {status_input.noun} is still in the scope"
 
     unhealthy = (key for key, record in failed.records.items() if is_awaited(record) or record.reason == Reason.UNHEALTHY)
-    texts = filter(None, (cut(causes, 3 * MESSAGE_LIMIT), pod_hint(unhealthy), halt_remedy(rollout)))
+    remedy = halt_remedy(rollout, undo_commands(status_input.parent, failed.records.values()))
+    texts = filter(None, (cut(causes, 3 * MESSAGE_LIMIT), pod_hint(unhealthy), remedy))
     return f"rollout halted {where}: {names}: {'; '.join(texts)}"
 
 

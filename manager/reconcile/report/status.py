@@ -21,6 +21,8 @@ from copyhold.policy.prune.budget import Pruned
 from copyhold.policy.record_index import indexed
 from copyhold.policy.report.drift import Drift
 from copyhold.policy.report.summary import summary
+from copyhold.policy.rotation.requests import FIELD as ROTATIONS
+from copyhold.policy.rotation.requests import rotations_field
 from copyhold.policy.wording.causes import (
     item_render_failures,
     render_failures,
@@ -62,11 +64,24 @@ def report(status_input: StatusInput) -> Manifest:
         "orphans": list(status_input.orphans),
         "renderFailures": _render_failures(status_input),
         "heirs": next_parents(status_input.records),
+        ROTATIONS: _rotations(status_input),
     }
     status |= {name: value for name, value in optional.items() if value}
     if status_input.rollout is not None:
         status["rollout"] = status_input.rollout.stored()
     return status
+
+
+def _rotations(status_input: StatusInput) -> list[Manifest]:
+    """The requests of `copyhold rotate`. Only a complete reconcile ends one."""
+    rollout = status_input.rollout
+    return rotations_field(
+        status_input.parent,
+        status_input.records,
+        status_input.rotated,
+        may_end=not (status_input.working or status_input.cordoned or status_input.parent_problem),
+        is_rolling_out=rollout is not None and bool(rollout.unfinished_id),
+    )
 
 
 def _applied_spec(status_input: StatusInput, status: Manifest) -> str:

@@ -16,6 +16,7 @@ from copyhold.policy.plan.partial_failures import Tolerated
 from copyhold.policy.prune.budget import Pruned
 from copyhold.policy.report.drift import Drift
 from copyhold.policy.rollout.progress import Phase, Progress
+from copyhold.policy.rotation.requests import Received
 
 
 @value_class
@@ -45,6 +46,7 @@ class StatusInput:
     orphan_groups: str = ""  # the digest of the groups with `deletion: Orphan`, once all records are matched to them
     orphans: tuple[str, ...] = ()  # digests of the orphaned objects that the parent may take back
     answered: str = ""  # the token of the last request whose reconcile is complete
+    rotated: Mapping[Key, Received] = field(default_factory=dict)  # `ParentState.rotated`
     tolerated: Tolerated = frozenset()  # the failures from before the last edit, which do not stop dependent parents
 
     def rollout_in(self, phase: Phase) -> Progress | None:

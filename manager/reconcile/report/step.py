@@ -53,6 +53,7 @@ def status_facts(ctx: ReconcileContext, state: ParentState) -> StatusInput:
         orphan_groups=last.orphan_groups,
         orphans=tuple(state.orphans),
         answered=state.request.completed,
+        rotated=state.rotated,
         tolerated=state.tolerated,
         rollout=progress_of(state),
         rollout_hints=state.rollout.survey.fleet.hints if state.rollout else (),

@@ -30,6 +30,7 @@ from copyhold.policy.record_index import RecordIndex, indexed
 from copyhold.policy.report.drift import Drift
 from copyhold.policy.rollout.blocked import AccessWaves
 from copyhold.policy.rollout.progress import Progress
+from copyhold.policy.rotation.requests import Received
 
 WHOLE = "*"
 """The unit name that means all units of a parent."""
@@ -105,6 +106,7 @@ class ParentState:
     access_waves: AccessWaves | None = None  # the waves in which a blocked parent ends its withdrawn access
     orphans: list[str] = field(default_factory=list)  # `status.orphans`: digests of the orphans that it may take back
     request: RequestState = field(default_factory=RequestState)
+    rotated: dict[Key, Received] = field(default_factory=dict)  # the Secrets that a running request no longer waits for
     drift: Drift | None = None  # while the parent is cordoned
     tolerated: Tolerated = frozenset()  # the failures from before the last edit, which do not stop dependent parents
 

@@ -88,6 +88,9 @@ async def execute_one(options: ExecuteOptions, owner: Owner, decision: Decision)
 
     If that is forbidden too, the controller itself deletes the bindings and Secrets of a deleted parent.
     """
+    desired = decision.item.desired
+    if desired is not None and desired.rotation is not None and desired.rotation.problem is not None:
+        return failure_outcome(owner, decision, desired.rotation.problem)
     try:
         return await _act(options, owner, decision)
     except Problem as problem:

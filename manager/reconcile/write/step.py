@@ -34,6 +34,7 @@ from copyhold.manager.reconcile.write.health import HealthChecks
 from copyhold.manager.reconcile.write.options import ExecuteOptions
 from copyhold.manager.reconcile.write.recreation import guard_batch
 from copyhold.manager.reconcile.write.restarts import Restarts, with_pending_restart
+from copyhold.manager.reconcile.write.versions import Versions
 from copyhold.policy.kube.timestamps import format_time, parse_time
 from copyhold.policy.plan.changes import is_withdrawn_by_team, with_pending_change
 from copyhold.policy.plan.conflicts import TRIED
@@ -101,9 +102,12 @@ async def apply_plan(ctx: ReconcileContext, state: ParentState, plan: Plan, hook
     """Record the targets, execute the plan, and plan the stale targets again. The caller writes the final status."""
     result = Result()
     for attempt in range(MAX_ATTEMPTS):
+        versions = Versions(ctx, state)
+        plan = await versions.prepare(plan)
         async with hooks.turns.recording:
             replaced = await _record_first(ctx, state, plan, hooks)
-        outcomes = await _execute(ctx, state, plan, hooks, replaced, is_last_attempt=attempt == MAX_ATTEMPTS - 1)
+        outcomes = await _execute(ctx, state, plan, hooks, replaced, versions, is_last_attempt=attempt == MAX_ATTEMPTS - 1)
+        await versions.clean_up()
         result.merge(outcomes.result)
 
         if not hooks.whole:
@@ -198,6 +202,7 @@ async def _execute(
     plan: Plan,
     hooks: ApplyHooks,
     replaced: Mapping[Key, Record | None],
+    versions: Versions,
     *,
     is_last_attempt: bool,
 ) -> _Outcomes:
@@ -221,6 +226,7 @@ async def _execute(
             if outcome.wrote or state.records.get(key) is before[key]:
                 _record_outcome(ctx, state, outcome, outcomes.result)
                 checks.add(outcome)
+                versions.add(outcome, before[key])
                 restarts.add(outcome, replaced.get(key, before[key]))
 
             # Count the writes that are throttled if they repeat.

@@ -1,0 +1,1 @@
+"""The rotation of generated Secrets on request, and their saved previous versions."""
