@@ -66,7 +66,8 @@ def effect_of(decision: Decision) -> Effect:
     restart = restart_of(record)
     if decision.verb is Verb.CREATE:
         return _recorded_effect(desired, restart) if restart.digest else Effect.CREATES
-    if desired.rotation and desired.rotation.due and restart.digest != _UNKNOWN:
+    needs_live_data = desired.rotation and (desired.rotation.due or not (restart.digest or decision.lost_entry_of))
+    if desired.rotation and needs_live_data and restart.digest != _UNKNOWN:
         # A Secret that was generated before `policy.restart` was set has no digest, but its plan has read the live data.
         return Effect.NOTHING if (desired.manifest.get("data") or {}) == desired.rotation.live_data else Effect.CHANGES
     is_first_apply = (record is None or not record.uid or decision.item.transfer_from) and not decision.lost_entry_of

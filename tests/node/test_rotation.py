@@ -176,6 +176,51 @@ def test_a_late_crash_stops_in_the_canary_and_a_bad_password_after_an_empty_one(
     assert serves(cluster, "good-1", SHOP)
 
 
+GENERATED = """
+apiVersion: copyhold.dev/v1alpha1
+kind: GlobalTenantResource
+metadata: {name: db}
+spec:
+  scope: AllNamespaces
+  rollout: {canary: {matchLabels: {kubernetes.io/metadata.name: team-staging}}, timeout: 20s}
+  resources:
+  - namespaceNames: {include: ["team-*"]}
+    policy: {condition: object == null, restart: true, wait: true}
+    targets:
+    - {apiVersion: v1, kind: Secret, metadata: {name: db}, stringData: {password: "PREFIX-{{ random_string(8) }}"}}
+"""
+
+
+def test_a_bad_generated_password_stops_in_the_canary_and_an_undo_repairs_it(
+    cluster: Cluster, chart: Path, tmp_path: Path
+) -> None:
+    def apply(prefix: str) -> None:
+        (tmp_path / "db.yaml").write_text(GENERATED.replace("PREFIX", prefix))
+        cluster.copyhold("apply", "--filename", str(tmp_path / "db.yaml"), "--yes")
+
+    def serves_all(passwords: dict[str, str]) -> bool:
+        return all(serves(cluster, password, namespace) for namespace, password in passwords.items())
+
+    for name in KINDS:
+        cluster.api.create(ref("v1", "Namespace", name)).expect(201)
+    cluster.install(chart=chart)
+    apply("good")
+    deploy(cluster, tmp_path / "web", "1")
+    first = {namespace: copy_in(cluster, namespace) for namespace in KINDS}
+    eventually(lambda: serves_all(first), timeout=60)
+
+    apply("bad")
+    cluster.copyhold(*shlex.split("rotate gtr/db --name db --yes"))
+    eventually(lambda: has_reason(cluster, "RolloutHalted", "copyhold rotate gtr/db --name db --undo"), timeout=90)
+    assert [copy_in(cluster, each) == first[each] for each in (CANARY, SHOP, BLOG)] == [False, True, True]
+
+    cluster.copyhold(*shlex.split("rotate gtr/db --name db --undo --yes"))
+    eventually(lambda: has_reason(cluster, "Succeeded"), timeout=90)
+    assert {namespace: copy_in(cluster, namespace) for namespace in KINDS} == first
+    eventually(lambda: serves_all(first), timeout=60)
+    assert [each["metadata"]["generation"] for each in workloads(cluster, *KINDS)] == [3, 1, 1, 1]
+
+
 def test_one_restart_brings_the_data_of_an_immutable_source_and_of_another_parent(
     cluster: Cluster, chart: Path, tmp_path: Path
 ) -> None:

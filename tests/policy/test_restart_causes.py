@@ -6,6 +6,7 @@ import pytest
 
 from copyhold.apis.reasons import Reason
 from copyhold.apis.restart import Restart
+from copyhold.apis.rotation import Rotation
 from copyhold.policy.plan.decision import Decision, Item, Verb
 from copyhold.policy.restart.forecast import Use, pull_secret_warnings, restart_note
 from copyhold.policy.restart.new_data import Effect, before_write, data_digest, effect_of, takeover_effect
@@ -42,6 +43,12 @@ def test_the_effect_of_a_write_is_recorded_before_it(decided, expected):
     assert (stored is None) == (expected is Effect.NOTHING)
     if stored:  # after a crash, the object exists and has the data
         assert effect_of(decision(Verb.APPLY, stored)) is (Effect.CREATES if expected is Effect.CREATES else Effect.CHANGES)
+
+
+@pytest.mark.parametrize(("value", "expected"), [("1", Effect.NOTHING), ("2", Effect.CHANGES)])
+def test_a_secret_that_was_generated_before_restart_was_set_is_compared_with_its_live_data(value, expected):
+    generated = replace(SECRET, rotation=Rotation(live_data={"a": value}))
+    assert effect_of(Decision(Item(SECRET.key, generated, live(), record(SECRET)), Verb.APPLY, Reason.CHANGED)) is expected
 
 
 @pytest.mark.parametrize(
