@@ -1,4 +1,4 @@
-"""The six invariants of access. Each function yields the violations that it finds while the controller is idle.
+"""The seven invariants of access. Each function yields the violations that it finds while the controller is idle.
 
 They compare the API server's answers with the model. From a status, they read only the phase and the condition Ready.
 """
@@ -133,7 +133,19 @@ def records(site, world):
             yield f"6: the approval of {each.name} in {each.namespace} is recorded nowhere"
 
 
-INVARIANTS = (permissions, protection, continuity, readiness, rotation, records)
+def token(site, team):
+    """The generated value of a team."""
+    return site.read(ref("v1", "Secret", "token", team))["data"]["token"]
+
+
+def generated(site, world):
+    """7. A generated value changes only with a request for it, and an undo brings the previous one back."""
+    for team, (expected, *saved) in world.tokens.items():
+        if token(site, team) != expected or expected in saved:
+            yield f"7: {team} has the token {token(site, team)}, and the model has {expected} and the saved {saved}"
+
+
+INVARIANTS = (permissions, protection, continuity, readiness, rotation, records, generated)
 
 
 def read_permit(site, permit):

@@ -115,6 +115,14 @@ def platform_parent(word, account):
     return ref(VERSION, "GlobalTenantResource", name) | {"spec": spec | {"resources": [group]}}
 
 
+def tokens():
+    """A GlobalTenantResource that generates the Secret `token` for each team."""
+    token = ref("v1", "Secret", "token") | {"stringData": {"token": "{{ random_string(16) }}"}}
+    group = {"namespaceNames": {"include": ["sho*", "blo*"]}, "policy": {"condition": "object == null"}, "targets": [token]}
+    spec = {"serviceAccount": {"namespace": ACCOUNTS, "name": "tokens"}, "scope": "AllNamespaces", "resources": [group]}
+    return ref(VERSION, "GlobalTenantResource", "tokens") | {"spec": spec}
+
+
 def tenant_parent(name, account):
     """A TenantResource of `blog` that forces an open NetworkPolicy."""
     group = {"targets": [policy(name, OPEN)], "policy": {"force": True}}

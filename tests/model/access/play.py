@@ -16,6 +16,7 @@ PLOTS = (
     "apply items; item deny open; apply deny; item web open",
     "apply shop-editor; sweep blog-admin; apply shop-admin",
     "distribute; label blog on; label shop on; pause blog on; rotate; label shop off; rotate",
+    "regenerate shop rotate; regenerate blog rotate; regenerate shop undo; regenerate shop undo",
     "offer edit; request {user} offer; offer view git; approve",
     "invite; offer edit; visit {template}; request {user} {template}; approve host; approve",
     "invite; visit guests; approve host; recreate; visit guests; approve host; outage 70",

@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 from copyhold.apis.meta import PROTECTED, RESTART
 from copyhold.policy.ssa.entries import PATCHER
 from tests.model.access import chart, manifests
-from tests.model.access.invariants import claims, permissions, phase, read_permit
+from tests.model.access.invariants import claims, permissions, phase, read_permit, token
 from tests.model.access.manifests import (
     CANARY,
     CLOSED,
@@ -89,6 +89,18 @@ def rotate(site, world):
         for workload in world.workloads.values():
             workload.generation += workload.is_labelled
     site.put(manifests.password(world.password))
+
+
+@step(TEAMS, ("rotate", "rotate", "undo"))
+def regenerate(site, world, team, action):
+    """Rotate the generated Secret of a team, or undo that. The first of these steps creates the parent."""
+    if not world.tokens:
+        site.run(ADMINISTRATOR, f"apply -f - {YES}", json.dumps(manifests.tokens()))
+        world.tokens = {each: [token(site, each)] for each in TEAMS}
+    values = world.tokens[team]
+    result = site.run(ADMINISTRATOR, f"rotate secret/token -n {team} {'--undo' if action == 'undo' else ''} {YES}")
+    assert result.exit_code == int(action == "undo" and not values[1:]), result.output
+    world.tokens[team] = values[::-1] if action == "undo" else [token(site, team), values[0]]
 
 
 @step(("gtr/deny", "gtr/copy", "gtr/db", "gtr/items", "gtr/viewers", "grpt/offer", "grpt/guests"))

@@ -1,4 +1,4 @@
-"""The six invariants of access hold after each step of an administrator and two teams, in a default installation."""
+"""The seven invariants of access hold after each step of an administrator and two teams, in a default installation."""
 
 import os
 from functools import partial
@@ -32,6 +32,7 @@ REGRESSIONS = {
     "runner_of_a_team": "apply quota shop/copyhold-runner",
     "runner_without_its_binding": "unbind emergency",
     "workload_in_an_earlier_wave": "distribute; label blog on; label shop on; rotate; pause blog on; label shop off; rotate",
+    "undo_after_an_outage": "regenerate blog undo; regenerate shop rotate; outage 70; regenerate shop undo",
     "binding_in_an_earlier_wave": "distribute; label shop on; sweep blog-admin; rotate; distribute once; rotate",
 }
 

@@ -44,6 +44,7 @@ class World:
     password: int = 0  # in the source of the parent `db`
     has_canary: bool = False  # whether that parent has one
     workloads: dict[str, Workload] = field(default_factory=dict)  # by team
+    tokens: dict[str, list[str]] = field(default_factory=dict)  # by team: the generated value, and then its saved version
 
     def grant(self, template):
         """What a new request gets."""
