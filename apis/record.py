@@ -137,6 +137,7 @@ class Record:
     gone: str = ""  # when the removed object was first seen absent; it is read once more before the record is dropped
     baseline: str = ""  # during a rollout: `payload` before its start (`policy.rollout.baseline`)
     restart: Restart | None = None  # only with `policy.restart`
+    stamp: str = ""  # of a generated Secret, as it was applied: a user may edit or remove the annotation
 
     @property
     def entry(self) -> str | None:

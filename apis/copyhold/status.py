@@ -157,6 +157,8 @@ class ProcessedItem(Ruled):
     """True if the name comes from a source selector or an item of `forEach`. Such a target is not shared."""
     restart: str | None = None
     """With `policy.restart`: a digest of the applied data, and the state of an unfinished restart."""
+    stamp: str | None = None
+    """For a generated Secret: the last request of `copyhold rotate` that it has received, and where its previous version is."""
     original: bool | None = None
     """True if the policy is `creation: TakeOver`, and there was no object to take over."""
     note: str | None = None

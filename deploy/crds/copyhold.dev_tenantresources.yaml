@@ -1181,6 +1181,10 @@ spec:
                     restart:
                       description: 'With `policy.restart`: a digest of the applied data, and the state of an unfinished restart.'
                       type: string
+                    stamp:
+                      description: 'For a generated Secret: the last request of `copyhold rotate` that it has received, and
+                        where its previous version is.'
+                      type: string
                     original:
                       description: 'True if the policy is `creation: TakeOver`, and there was no object to take over.'
                       type: boolean

@@ -7,6 +7,8 @@ from datetime import datetime, timedelta
 from copyhold.apis.kind import Parent
 from copyhold.apis.reasons import Reason
 from copyhold.apis.record import Record
+from copyhold.apis.rotation import EVERYWHERE
+from copyhold.apis.rotation import Action as RequestAction
 from copyhold.apis.status_format import OldBehaviour, keeps
 from copyhold.policy.findings.finding import (
     GRACE,
@@ -28,6 +30,8 @@ from copyhold.policy.overview.states import State, state_of, unit_standings
 from copyhold.policy.prune.confirmations import confirm_command
 from copyhold.policy.report.failure_parts import NEED_CONFIRMATION, failures_in
 from copyhold.policy.rollout.progress import Phase, Progress
+from copyhold.policy.rotation.commands import undo_command
+from copyhold.policy.rotation.requests import running
 from copyhold.policy.wording.lists import some
 
 SLOW = timedelta(minutes=15)
@@ -76,8 +80,25 @@ def parent_findings(parent: Parent, now: datetime) -> Iterator[Finding]:
         yield _cordon(parent, targets)
     else:
         yield from rollout_findings(parent, targets, now)
+        yield from _waiting_rotations(parent)
         if ready.get("status") != "True":
             yield from _unready(parent, targets, now, awaits_user=any(wait.action for wait in waits))
+
+
+def _waiting_rotations(parent: Parent) -> Iterator[Finding]:
+    """The requests of `copyhold rotate` that may change a Secret later. A rollout reports those that it distributes."""
+    is_rolling_out = bool(Progress.of(parent.status).unfinished_id)
+    for request in running(parent):
+        if request.action is RequestAction.ROTATE and not (request.follows_waves and is_rolling_out):
+            place = "each namespace" if request.namespace == EVERYWHERE else request.namespace
+            yield Finding(
+                subject=parent,
+                urgency=Urgency.NOTE,
+                reason=Reason.PROGRESSING,
+                summary=f"The rotation of Secret {request.name} in {place} has not ended.",
+                remedy="It continues when policy.condition holds and the write succeeds. An undo cancels it.",
+                command=undo_command(parent, request.name, request.namespace),
+            )
 
 
 def _urgency_of_work(since: datetime | None, now: datetime) -> Urgency | None:

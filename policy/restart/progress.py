@@ -151,7 +151,9 @@ def after_restart(
     # All are ready, but fewer run the new data than before. Their team may have reacted to a failure.
     next_wave_depends_on_it = waits and is_in_wave and others_wait
     if next_wave_depends_on_it and testing < witnesses:
-        cause = f"{witnesses - testing} of its restarted workloads were rolled back, paused, scaled to zero or removed"
+        cause = (
+            f"{witnesses - testing} of its restarted workloads were rolled back, paused, scaled to zero, unlabelled or removed"
+        )
         return unfinished(
             awaited, advised(f"{cause}, so the new data is not tested", "revert it, or start them again"), waits=True
         )

@@ -10,7 +10,7 @@ from dataclasses import replace
 from copyhold.apis.meta import ROTATION_PREFIX, Manifest, text_at
 from copyhold.apis.record import Record
 from copyhold.apis.rotation import Action, Request, Rotation, Stamp
-from copyhold.policy.ssa.ownership import entry_of, extract
+from copyhold.policy.ssa.ownership import entry_of, extract, extract_at
 from copyhold.policy.ssa.payload import Desired, digest_of, normalise
 
 
@@ -19,10 +19,21 @@ def is_generated_secret(desired: Desired, record: Record | None) -> bool:
     return desired.ref.kind == "Secret" and (desired.generated or (record is not None and record.generated))
 
 
-def with_rotation(desired: Desired, found: Manifest | None, manager: str, requests: Sequence[Request]) -> Desired:
+def _stamp(live: Manifest, record: Record | None, manager: str) -> Stamp:
+    """The stamp that the parent has applied. If another client has changed or removed it, only the record has it."""
+    fields = entry_of(live, manager)
+    owned = extract_at(live, fields) if fields else {}
+    if text := text_at(owned, "metadata", "annotations", ROTATION_PREFIX + manager.rpartition("/")[2]):
+        return Stamp.parse(text)
+    return Stamp.parse(record.stamp if record and record.uid == live["metadata"].get("uid") else "")
+
+
+def with_rotation(
+    desired: Desired, found: Manifest | None, record: Record | None, manager: str, requests: Sequence[Request]
+) -> Desired:
     """The target with its `Rotation`. `found` is the live Secret, and `requests` are the running ones of the parent."""
     live = found or {"metadata": {}}
-    stamp = Stamp.parse(text_at(live, "metadata", "annotations", ROTATION_PREFIX + manager.rpartition("/")[2]))
+    stamp = _stamp(live, record, manager)
     fields = entry_of(live, manager)
     owned_keys = (fields or {}).get("f:data") or {}
     rendered = desired.manifest.get("data") or {}

@@ -153,7 +153,9 @@ def exchange(
         is_changed = _replaces(desired, rotation)
         keeps_previous = previous is not None and bool(rollout) and previous.rollout == rollout
         if is_changed and not keeps_previous:
-            saved = Version(subject, rotation.live_data, rollout, "" if rollout else expiry(now))
+            # The undo of a rollout must not bring back a value that a user has rotated beside it, perhaps after a leak.
+            of_rollout = "" if rotation.skips_waves else rollout
+            saved = Version(subject, rotation.live_data, of_rollout, "" if of_rollout else expiry(now))
 
     stamp = rotation.stamp
     if rotation.due is not None:

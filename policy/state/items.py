@@ -78,6 +78,7 @@ def _item(record: Record, limit: int) -> Manifest:
         selected=record.selected,
         delayed=record.delayed,
         note=record.note,
+        stamp=record.stamp,
         people="" if record.people is None else pack_people(record.people),
         payload=record.payload,
         baseline=record.baseline,
@@ -160,6 +161,7 @@ def _record_of(item: Manifest) -> Record:
         selected=get("selected", False),
         delayed=get("delayed", False),
         note=intern(get("note", "")),
+        stamp=intern(get("stamp", "")),
         people=unpack_people(item["people"]) if "people" in item else None,
     )
     return with_until(record, policy["until"]) if "until" in policy else record

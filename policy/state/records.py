@@ -19,6 +19,7 @@ from copyhold.apis.intent import Creation
 from copyhold.apis.problems import Conflict, Forbidden, Gone, Invalid, Problem, Stale
 from copyhold.apis.reasons import KEPT, Reason
 from copyhold.apis.record import MESSAGE_LIMIT, SHARED, Record
+from copyhold.apis.rotation import NO_STAMP
 from copyhold.policy.cel.conditions import uses_now
 from copyhold.policy.kube.conditions import cut
 from copyhold.policy.kube.timestamps import format_time
@@ -159,6 +160,7 @@ def applied_record(decision: Decision, owner: Owner, live: Live, now: datetime) 
         generation=live.generation,
         original=_is_original(decision, desired, live),
         note=_note(decision, owner, live),
+        stamp=str(desired.rotation.stamp) if desired.rotation and desired.rotation.stamp != NO_STAMP else "",
         ok=True,
         reason=Reason.SUCCEEDED,
     )

@@ -97,6 +97,7 @@ _SPARSE = {
     "sharers": _Sparse("sharers", pack_sharers, unpack_sharers, absent=None),
     "exclusive": _Sparse("exclusive", pack_digests, unpack_digests, absent=None),
     "scopes": _Sparse("scope"),
+    "stamps": _Sparse("stamp"),
     "restarts": _Sparse("restart", pack_restart, unpack_restart, absent=None),
 }
 """The fields that only some records have, by their keys in a shard."""

@@ -52,7 +52,7 @@ CHANGE = {
 }
 STORED = {
     **{name: name for name in ("resource", "unit", "tenant", "account", "uid", "payload", "fields", "message")},
-    **{name: name for name in ("group_id", "basis", "note", "baseline", "item", "item_digest")},
+    **{name: name for name in ("group_id", "basis", "note", "stamp", "baseline", "item", "item_digest")},
     **dict.fromkeys(("cluster_scoped", "created", "pending", "ok", "generated", "original", "templated", "selected"), True),
     "delayed": True,
     **dict.fromkeys(("last_apply", "gone"), TIME),

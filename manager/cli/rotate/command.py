@@ -32,7 +32,8 @@ def rotate(
     """Replace the values of a generated Secret, or restore the previous ones.
 
     KIND/NAME is one Secret, which changes at once. With a GlobalTenantResource or TenantResource and --name, the Secret changes
-    in all namespaces, in the waves of the parent. Its group must have a policy.condition, and use random values or the time.
+    in all namespaces, in the waves of the parent, or with -n only there. Its group must have a policy.condition, and use
+    random values or the time.
     The condition is evaluated with object as null, so a time window still applies. Copyhold saves the previous data for seven
     days. For a Template instance, the command prints the annotation to set.
 
@@ -47,7 +48,7 @@ def rotate(
 
     \b
     Exit codes:
-      0  the data has changed, or the rollout of the rotation has started
+      0  the data has changed, the rollout has started, or the rotation is cancelled
       1  no Secret has changed, the request has not ended in time, or an error
       2  wrong usage
     """

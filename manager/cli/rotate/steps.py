@@ -84,7 +84,7 @@ async def _await_result(cluster: ApiCluster, parent: Parent, request: Request, s
             live = await first_version(cluster, resource, parent.object, has_result)
     except TimeoutError:
         late = f"the request is stored, but has not ended within {seconds:g}s"
-        remedy = f"wait for the time window of policy.condition, or look for a failure with `copyhold status {parent.argument}`"
+        remedy = f"`copyhold status {parent.argument}` shows a failure or a stopped controller; a time window also delays it"
         raise Unavailable(f"{parent}: {late}: {remedy}") from None
     if live is None or (result := result_of(Parent(parent.kind, live), request)) is None:
         raise Gone(f"{parent} was deleted")

@@ -127,7 +127,7 @@ async def _desired_items(
     conditions = await _evaluate_conditions(plan_ctx, conditional, bodies, request.now)
     conditions |= {key: body for key, body in bodies.items() if isinstance(body, Problem)}
     if generated:
-        rotated, requested = await _with_requests(plan_ctx, parent, generated, bodies, conditions, request.now)
+        rotated, requested = await _with_requests(plan_ctx, parent, records, generated, bodies, conditions, request.now)
         desired = [rotated.get(target.key, target) for target in desired]
         conditions |= requested
     already_read = {key: observe(body) if isinstance(body, dict) else None async for key, body in paced(bodies.items())}
@@ -167,6 +167,7 @@ async def _desired_items(
 async def _with_requests(
     plan_ctx: PlanContext,
     parent: Parent,
+    records: Mapping[Key, Record],
     generated: Sequence[Desired],
     bodies: Mapping[Key, Manifest | Problem | None],
     conditions: Mapping[Key, bool | Problem],
@@ -180,7 +181,7 @@ async def _with_requests(
     async for rendered in paced(generated):
         key = rendered.key
         body = bodies[key]
-        target = with_rotation(rendered, None if isinstance(body, Problem) else body, parent.manager, requests)
+        target = with_rotation(rendered, None if isinstance(body, Problem) else body, records.get(key), parent.manager, requests)
         if isinstance(body, dict) and target.rotation and target.rotation.undo:
             target = as_undo(target, body, parent.manager, hides_change=conditions[key] is True)
             overridden[key] = True

@@ -1,6 +1,7 @@
 """`copyhold rotate` replaces generated values once, and `--undo` brings the previous ones back."""
 
 import re
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -22,8 +23,14 @@ def changed(before, after):
 
 def sweep(manager, **after):
     time = datetime.now(UTC) + timedelta(**after)
+
+    def sweep_own(controller):
+        """Other tests may use the same server, and their versions must not expire."""
+        own = {uid: parent for uid, parent in controller.cache.parents.items() if manager.mark in parent.name}
+        return sweep_versions(controller.cluster, replace(controller.cache, parents=own), NAMESPACE, time)
+
     manager.idle()
-    manager.call(lambda controller: sweep_versions(controller.cluster, controller.cache, NAMESPACE, time))
+    manager.call(sweep_own)
 
 
 @pytest.mark.essential
@@ -113,8 +120,9 @@ def test_a_second_request_skips_the_waves_and_does_not_drop_the_first(stage, use
     fleet.annotate(None, ROTATE)  # as a tool does that replaces the whole parent
     eventually(lambda: later(manager, hours=1) or fleet.phases() == ["Complete", "Complete"])
     assert changed(second, fleet.live()) == [True, False, False]
-    sweep(manager, days=30)  # the seven days begin after the rollout
     assert fleet.saved() == first
+    sweep(manager, days=30)  # the seven days begin after the rollout, or after a single rotation
+    assert fleet.saved() == [first[0], first[2]]
     sweep(manager, days=38)
     assert fleet.saved() == []
 
@@ -242,3 +250,54 @@ def test_a_tenant_at_its_limit_loses_no_value_and_stops_no_other(stage, user, mo
     later(manager, minutes=1)
     fleet.ended("Complete", "Complete")
     assert changed(first, fleet.live()) == [True, True, True]
+
+
+@pytest.mark.e2e
+@pytest.mark.essential(only="forged")
+@pytest.mark.parametrize("stamp", ["99 a changed", None], ids=["forged", "removed"])
+def test_an_edit_of_the_stamp_neither_skips_nor_repeats_a_rotation(stage, user, stamp):
+    """The conflict in the second namespace keeps the request running."""
+    manager, fleet = stage.manager(), Passwords(stage, 2)
+    first = fleet.start(password(protect=False))
+    stage.api.merge_patch(fleet.secrets[1], {"stringData": {"password": "mine"}}).expect(200)
+    user(f"{fleet.everywhere} --timeout 1", 1)
+    eventually(lambda: fleet.live()[0] != first[0])
+    manager.idle()
+    second = fleet.live()
+
+    edit = {"metadata": {"annotations": {ROTATION_PREFIX + fleet.parent["metadata"]["uid"]: stamp}}}
+    stage.api.merge_patch(fleet.secrets[0], edit).expect(200)
+    manager.restart()
+    manager.idle()
+    assert fleet.live() == second
+    stage.edit(fleet.parent, resources=[password(protect=False, force=True)])
+    fleet.ended("Complete")
+    user(f"{fleet.one(0)} --undo")
+    assert fleet.live()[0] == first[0]
+
+    stage.api.merge_patch(fleet.secrets[0], edit).expect(200)
+    user(fleet.one(0))
+    assert fleet.live()[0] not in (first[0], second[0])
+
+
+@pytest.mark.e2e
+def test_the_undo_of_a_halted_rollout_leaves_a_single_rotation_beside_it(stage, user):
+    _, fleet, first = halted(stage, user)
+    for at in (0, 1):
+        assert "rotated 1 Secret" in user(f"{fleet.everywhere} -n {fleet.spaces[at]}")
+    assert "restored 1 Secret" in user(f"{fleet.one(1)} --undo")
+    assert "restored 1 Secret" in user(f"{fleet.everywhere} --undo")
+    assert changed(first, fleet.live()) == [True, False, False]
+
+
+@pytest.mark.e2e
+def test_status_shows_a_rotation_that_waits_and_an_undo_cancels_it(stage, user):
+    _, fleet = stage.manager(), Passwords(stage, 1)
+    first = fleet.start(password())
+    stage.ready(stage.edit(fleet.parent, resources=[password(condition="false")]))
+    user(f"{fleet.one(0)} --timeout 1", 1)
+    fleet.ended("Running")
+    undo = f"copyhold rotate secret/db -n {fleet.spaces[0]} --undo"
+    assert undo in user(f"status gtr/{fleet.parent['metadata']['name']}", None)
+    assert "cancelled the rotation" in user(f"{undo} --yes")
+    assert (fleet.live(), fleet.phases()) == (first, ["Replaced", "Complete"])
