@@ -18,6 +18,7 @@ VELERO_FLAGS = {"--from-backup", "--include-namespaces", "--include-resources", 
 
 OTHER_FLAGS = {
     "--previous",
+    "--container",
     "--overwrite",
     "--cascade",
     "--clusterrole",
