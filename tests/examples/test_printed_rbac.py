@@ -5,6 +5,7 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any
 
 import pytest
@@ -21,6 +22,7 @@ from copyhold.manager.kube.client import ApiCluster
 from copyhold.manager.transport.client import Client
 from tests.realserver.access import Access
 from tests.support.api import Api, ref
+from tests.support.chart_values import templates_as, values_flag
 from tests.support.controller import endpoint
 from tests.support.controller_rbac import FOLDER
 from tests.support.docs.examples import FOLDERS, unhurried
@@ -42,9 +44,10 @@ def output_for(folder: Path) -> list[Manifest]:
     read = example(folder)
     given = {Ref.of(each).key: each for each in (*(one for step in read.applied.values() for one in step), *read.setup.objects)}
     accounts = [f"{each.namespace}/{each.name}" for each in read.accounts.values()]
-    flags = [f"--template{version}-service-account={name}" for name in accounts[:1] for version in ("", "-v2")]
     objects = [each for each in given.values() if each["kind"] not in ("ServiceAccount", "ResourcePermit")]
-    return printed_rbac(*flags, given=objects).objects
+    with TemporaryDirectory() as scratch:
+        flags = [values_flag(Path(scratch), **templates_as(name)) for name in accounts[:1]]
+        return printed_rbac(*flags, given=objects).objects
 
 
 def with_printed_rbac(folder: Path) -> Example:
